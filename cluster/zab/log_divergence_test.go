@@ -62,6 +62,8 @@ func TestLeader_ResumesAFirstCopyOnlyOfItsOwnData(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader, learner peermsg.EpochHistory
 		hasJoined       bool
+		clusterID       string
+		needSnapshot    bool
 		want            wire.Zxid
 	}{
 		"a copy of the same import":               {leader: imported, learner: imported, want: last},
@@ -70,11 +72,38 @@ func TestLeader_ResumesAFirstCopyOnlyOfItsOwnData(t *testing.T) {
 		"an import under a standalone log":        {leader: grown, learner: imported},
 		"a copy from a release without histories": {leader: imported, want: last},
 		"a member whose history is trimmed":       {leader: imported, learner: grown, hasJoined: true, want: last},
+		"a member with a corrupt tail":            {leader: imported, learner: grown, clusterID: "e", want: last},
+		"a restore under a trimmed history":       {learner: imported, needSnapshot: true, want: last},
 	} {
 		p := pipeline{history: c.leader, epochEnds: []wire.Zxid{last}}
-		m := info(3, Position{LastZxid: last, EpochEnds: []wire.Zxid{last}, LogIntact: c.hasJoined})
+		m := info(3, Position{LastZxid: last, EpochEnds: []wire.Zxid{last}, LogIntact: c.hasJoined, NeedSnapshot: c.needSnapshot})
+		m.ClusterID = c.clusterID
 		if got := p.lastCommon(&learner{info: m, history: c.learner}); got != c.want {
 			t.Errorf("%s: the learner keeps its log up to %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+// A copy of an import begins with a snapshot, so the learner has applied it. If it were told to truncate its log, it would
+// report a digest mismatch, and then acknowledge the leader's history with the other tree.
+func TestLeader_ReplacesAnAppliedFirstCopyOfOtherDataByASnapshot(t *testing.T) {
+	last := wire.MakeZxid(0, 8)
+	copied := wire.MakeZxid(0, 5)
+	for name, c := range map[string]struct {
+		learner      peermsg.EpochHistory
+		wantSnapshot bool
+	}{
+		"an import":               {learner: peermsg.EpochHistory{{First: 0, Number: 1}}, wantSnapshot: true},
+		"the same standalone log": {learner: peermsg.EpochHistory{{First: 1, Number: 10}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			grown := Position{LastZxid: last, EpochEnds: []wire.Zxid{last}, LogIntact: true, UnappliedBatches: []*Batch{records(1, 8)}}
+			r := lead(t, 3, grown).follow(2, grown)
+			m := info(3, Position{LastZxid: copied, CommittedZxid: copied, EpochEnds: []wire.Zxid{copied}, LostLog: true})
+			r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: c.learner}).accepts(3, 1)
+			wantSent[*peermsg.Truncate](t, r.out, 3, false)
+			wantSent[*peermsg.Propose](t, r.out, 3, !c.wantSnapshot)
+			wantEffect[SendSnapshot](t, r.out, c.wantSnapshot)
+		})
 	}
 }

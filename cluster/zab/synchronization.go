@@ -56,7 +56,9 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
 	}
 	n.commitSent = n.info.CommittedZxid
-	if stuck {
+	// A first copy of other data starts again, and no truncation can undo the part that the learner has applied.
+	hasAppliedOtherData := n.lastSent < n.info.CommittedZxid
+	if stuck || hasAppliedOtherData {
 		return s.sendSnapshot(n, out)
 	}
 	if n.lostLog && s.phase >= broadcasting {
