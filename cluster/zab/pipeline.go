@@ -129,7 +129,8 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 }
 
 // lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of
-// the learner are uncommitted.
+// the learner are uncommitted, unless they are a first copy of other data. Only then can the result be below the learner's
+// commit point.
 func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	// Imported data have no commit point, and the leader's log may no longer reach back to them.
 	if last := n.info.LastZxid; n.hasUnverifiedImport() && p.history.WasKeptByLaterLeader(last) && !p.history.DivergesAt(n.history, last.Epoch()) {
