@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"troupe/actors/actortest/testcache"
 	"troupe/actors/telemetry/version"
 )
 
@@ -40,6 +41,9 @@ func (p *pkg) top() string {
 // module returns this module's packages and all their dependencies.
 func module(t *testing.T) map[string]*pkg {
 	t.Helper()
+	if err := testcache.Disable(); err != nil {
+		t.Fatal(err)
+	}
 	all, err := listed()
 	if err != nil {
 		t.Fatal(err)

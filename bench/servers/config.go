@@ -71,6 +71,24 @@ func configuredPort(lines []string) (int, error) {
 	return 0, nil
 }
 
+// withFreeAdminPort returns spec.Config, with an admin port of its own for a server that would otherwise take this machine's
+// port 8080. That port belongs to the user's server, to which commands with this zoo.cfg would then talk.
+func withFreeAdminPort(spec ServerSpec) ([]string, error) {
+	decidesPort := slices.ContainsFunc(spec.Config, func(line string) bool {
+		key, value := splitConfigLine(line)
+		return key == "admin.serverPort" || key == "admin.enableServer" && value == "false"
+	})
+	if spec.Kind != Troupe || spec.EnterNamespace != nil || decidesPort {
+		return spec.Config, nil
+	}
+	port, err := freePort()
+	if err != nil {
+		return nil, err
+	}
+	// Without the address, the key for the port would open the admin server on all interfaces.
+	return MergeConfig([]string{"admin.serverPort=" + strconv.Itoa(port), "admin.serverAddress=127.0.0.1"}, spec.Config), nil
+}
+
 // makeDirectory creates a server's directory, and that of its data.
 func makeDirectory(dir string) error {
 	if !filepath.IsAbs(dir) {
@@ -94,7 +112,11 @@ func prepare(spec ServerSpec) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(spec.Dir, configName), zooCfg(spec, port), 0o644); err != nil {
+	withAdmin := spec
+	if withAdmin.Config, err = withFreeAdminPort(spec); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(spec.Dir, configName), zooCfg(withAdmin, port), 0o644); err != nil {
 		return nil, fmt.Errorf("write configuration: %w", err)
 	}
 	return &Server{Addr: net.JoinHostPort(spec.host(), strconv.Itoa(port)), Dir: spec.Dir, LogPath: filepath.Join(spec.Dir, logName), spec: spec}, nil

@@ -41,7 +41,8 @@ type ServerSpec struct {
 	// there already is used.
 	Dir string
 	// Config has extra "key=value" lines for zoo.cfg. They replace the generated lines with the same key: tickTime,
-	// dataDir, clientPort, clientPortAddress and 4lw.commands.whitelist.
+	// dataDir, clientPort, clientPortAddress and 4lw.commands.whitelist. Without admin.serverPort, Troupe's admin server
+	// gets a free port on loopback, unless the server has a network namespace.
 	Config []string
 	// Binary is the path of the troupe binary or, for Apache, of the java executable, which defaults to "java".
 	Binary string

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/testcache"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers/servertest"
 )
@@ -81,6 +82,9 @@ func TestApp(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if err := testcache.Disable(); err != nil {
+		t.Fatal(err)
 	}
 	steps := [][]string{{"mod", "init", "example.org/app"},
 		{"mod", "edit", "-replace", version.Module + "=" + troupe, "-require", version.Module + "@v0.0.0"},

@@ -13,11 +13,13 @@ import (
 	"strconv"
 	"testing"
 
+	"troupe/actors/actortest/testcache"
 	"troupe/bench/servers/alarms"
 )
 
 // Run runs a package's tests from TestMain, then calls the given cleanup functions, and returns the exit status.
-// It fails if a server process has raised an alarm that its test has not declared with ExpectAlarms.
+// It fails if a server process has raised an alarm that its test has not declared with ExpectAlarms. The result is never
+// cached, because the go command cannot see what the tests' processes are built from.
 func Run(m *testing.M, cleanups ...func(status int) error) (status int) {
 	dir, err := os.MkdirTemp("", "troupe-test-")
 	if err != nil {
@@ -27,7 +29,7 @@ func Run(m *testing.M, cleanups ...func(status int) error) (status int) {
 	shared.dir, shared.built = dir, make(map[string]func() (string, error))
 	alarms.Tests = new(alarms.Tracker)
 	status = m.Run()
-	err = alarms.Tests.Unexpected()
+	err = errors.Join(alarms.Tests.Unexpected(), testcache.Disable())
 	for _, end := range cleanups {
 		err = errors.Join(err, end(status))
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/testcache"
 )
 
 var runPlanted = flag.Bool("planted", false, "check that troupe chaos finds the planted bugs")
@@ -69,6 +70,7 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 	if !*runPlanted {
 		t.Skip("takes minutes, and needs network namespaces; run it with -args -planted")
 	}
+	require.NoError(t, testcache.Disable())
 	binary := filepath.Join(t.TempDir(), "troupe")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", binary, "troupe/cmd/troupe").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"troupe/actors/actortest/testcache"
 )
 
 var update = flag.Bool("update", false, "collect the licences from the modules that are linked now")
@@ -107,6 +109,9 @@ func collect(t *testing.T) string {
 
 func packages(t *testing.T, system string) (all []linkedPackage) {
 	t.Helper()
+	if err := testcache.Disable(); err != nil {
+		t.Fatal(err)
+	}
 	cmd := exec.Command("go", "list", "-deps", "-json=Dir,Module", "troupe/cmd/troupe")
 	cmd.Env = append(os.Environ(), "GOOS="+system, "CGO_ENABLED=0")
 	out, err := cmd.Output()

@@ -92,7 +92,8 @@ func Install(t *testing.T) (home string) {
 		}
 	}
 	KillAtEnd(t, filepath.Join(home, "data"))
-	cfg := fmt.Sprintf("dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\n", filepath.Join(home, "data"), ports[0])
+	cfg := fmt.Sprintf("dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\n%s\nadmin.serverAddress=127.0.0.1\n",
+		filepath.Join(home, "data"), ports[0], AdminPort(t))
 	if err := os.WriteFile(filepath.Join(home, "conf", "zoo.cfg"), []byte(cfg), 0o644); err != nil {
 		t.Fatal(err)
 	}
