@@ -4,8 +4,8 @@ package ports
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -78,8 +78,7 @@ func FindListener(port int) Listener {
 	}
 	processes, _ := procfs.AllProcs() // none after an error
 	for _, process := range processes {
-		targets, _ := process.FileDescriptorTargets() // none for another user's process
-		if slices.ContainsFunc(targets, func(target string) bool { return sockets[target] }) {
+		if holdsAny(process.PID, sockets) {
 			return describeProcess(process)
 		}
 	}
@@ -89,28 +88,23 @@ func FindListener(port int) Listener {
 // IsListening reports whether a process is known to listen on a port.
 func IsListening(pid, port int) bool {
 	sockets := listeningSockets(port)
-	targets, _ := proc.Read(pid, procfs.Proc.FileDescriptorTargets) // none for another user's process
-	return slices.ContainsFunc(targets, func(target string) bool { return sockets[target] })
+	return len(sockets) > 0 && holdsAny(pid, sockets)
 }
 
-// listeningSockets returns the sockets that listen on a port, under the names that /proc/PID/fd gives them.
-func listeningSockets(port int) map[string]bool {
-	const listening = 0x0A
-	fs, err := procfs.NewDefaultFS()
-	if err != nil {
-		return nil
-	}
-	//lint:ignore SA1019 netlink is faster, but this runs once, for an error message
-	v4, _ := fs.NetTCP() // an unreadable table matches nothing
-	//lint:ignore SA1019 as above
-	v6, _ := fs.NetTCP6()
-	sockets := map[string]bool{}
-	for _, socket := range append(v4, v6...) {
-		if socket.St == listening && socket.LocalPort == uint64(port) {
-			sockets[fmt.Sprintf("socket:[%d]", socket.Inode)] = true
+// listeningSockets returns the sockets that listen on a port.
+func listeningSockets(port int) map[string]int {
+	sockets := proc.ListeningSockets()
+	maps.DeleteFunc(sockets, func(_ string, listensOn int) bool { return listensOn != port })
+	return sockets
+}
+
+func holdsAny(pid int, sockets map[string]int) bool {
+	for file := range proc.OpenFiles(pid) {
+		if _, isOne := sockets[file]; isOne {
+			return true
 		}
 	}
-	return sockets
+	return false
 }
 
 func describeProcess(process procfs.Proc) Listener {

@@ -73,8 +73,11 @@ func (p clientPort) localAddress() string {
 // CheckClientPorts returns an error if ZooKeeper has a client port of a server that has taken over. A command that asked at
 // that port would take ZooKeeper's answer for Troupe's.
 func CheckClientPorts(ctx context.Context, c *config.Config) error {
+	if !HasTakenOver(c) {
+		return nil
+	}
 	pid, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir)
-	if _, port := daemon.ClientAddress(c); runs && ports.IsListening(pid, port) || !HasTakenOver(c) {
+	if _, port := daemon.ClientAddress(c); runs && ports.IsListening(pid, port) {
 		return nil
 	}
 	return checkClientPorts(ctx, c, runs || err != nil)
