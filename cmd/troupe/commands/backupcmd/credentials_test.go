@@ -127,6 +127,6 @@ func TestBackup_WorksWithoutServerSecretFiles(t *testing.T) {
 // A failed backup names the settings that it could not read, because they may be the cause.
 func TestBackup_ErrorNamesUnreadableSettings(t *testing.T) {
 	t.Parallel()
-	cfg := cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPort=2181", "admin.enableServer=false", "admin.serverPort=80x")
+	cfg := cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), cmdtest.ClientPort(t), "admin.enableServer=false", "admin.serverPort=80x")
 	cmdtest.Expect(t, 1, "80x", "backup", cfg, "--to", filepath.Join(t.TempDir(), "backup"))
 }

@@ -76,5 +76,5 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("GOMEMLIMIT", "100MiB")
-	cmdtest.Expect(t, 1, "does not fit in memory", "check", cmdtest.WriteConfig(t, "dataDir="+dir, "clientPort=2181"))
+	cmdtest.Expect(t, 1, "does not fit in memory", "check", cmdtest.WriteConfig(t, "dataDir="+dir, cmdtest.ClientPort(t)))
 }

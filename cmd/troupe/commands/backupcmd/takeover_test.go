@@ -104,7 +104,7 @@ func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
 	if err := os.Symlink(pidFile, pidFile); err != nil { // a link to itself can't be opened
 		t.Fatal(err)
 	}
-	status, _, errs := cmdtest.Run(t, "takeover", cmdtest.WriteConfig(t, "dataDir="+dir, "clientPort=2181"), "--reconfigure")
+	status, _, errs := cmdtest.Run(t, "takeover", cmdtest.WriteConfig(t, "dataDir="+dir, cmdtest.ClientPort(t)), "--reconfigure")
 	if status != 1 || !strings.Contains(errs, pidFile) || strings.Contains(errs, "no server runs") {
 		t.Errorf("got status %d, errors %q; want 1 and an error about the pid file", status, errs)
 	}

@@ -41,14 +41,26 @@ func JaasLines(t *testing.T, more ...string) []string {
 	return append([]string{"java.security.auth.login.config=" + path}, more...)
 }
 
+// AdminPort returns a zoo.cfg line with a free port for the admin server.
 func AdminPort(t *testing.T) string {
+	t.Helper()
+	return freePortLine(t, "admin.serverPort")
+}
+
+// ClientPort returns a zoo.cfg line with a free client port. Even 'troupe check' needs one, since it fails if the port is taken.
+func ClientPort(t *testing.T) string {
+	t.Helper()
+	return freePortLine(t, "clientPort")
+}
+
+func freePortLine(t *testing.T, key string) string {
 	t.Helper()
 	ports, err := servers.ReserveFreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
-	return fmt.Sprintf("admin.serverPort=%d", ports[0])
+	return fmt.Sprintf("%s=%d", key, ports[0])
 }
 
 func ConfigOf(s *servers.Server) string { return filepath.Join(s.Dir, "zoo.cfg") }

@@ -29,7 +29,7 @@ func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
 		"":                                        false,
 	} {
 		file := filepath.Join(dir, "zoo.cfg")
-		require.NoError(t, os.WriteFile(file, []byte("clientPort=2181\ndataDir="+dir+"\n"+lines), 0o600))
+		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ndataDir="+dir+"\n"+lines), 0o600))
 		cfg, err := config.LoadPartial(file)
 		require.NoError(t, err)
 		var warnings strings.Builder

@@ -39,20 +39,20 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 		status int
 		errs   string // the beginning of the errors, with @ in place of the path of the zoo.cfg
 	}{
-		{"fine", []string{"dataDir=" + dir + "/new/data", "clientPort=2181"}, 0, ""},
-		{"fine, with data", []string{"dataDir=" + used, "clientPort=2181"}, 0, ""},
-		{"warnings", []string{"dataDir=" + dir + "/new/data", "clientPort=2181", "preAllocSize=1"}, 0,
+		{"fine", []string{"dataDir=" + dir + "/new/data", cmdtest.ClientPort(t)}, 0, ""},
+		{"fine, with data", []string{"dataDir=" + used, cmdtest.ClientPort(t)}, 0, ""},
+		{"warnings", []string{"dataDir=" + dir + "/new/data", cmdtest.ClientPort(t), "preAllocSize=1"}, 0,
 			"warning: @:3: preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n"},
 		{"a warning and an error", []string{"dataDir=" + dir, "clientPort=x", "preAllocSize=1"}, 1,
 			"warning: @:3: preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
 				"troupe: @:2: clientPort=x: want a port, from 0 to 65535\n"},
-		{"a dataDir below a file", []string{"dataDir=" + plain + "/data", "clientPort=2181"}, 1,
+		{"a dataDir below a file", []string{"dataDir=" + plain + "/data", cmdtest.ClientPort(t)}, 1,
 			"troupe: @:1: dataDir=" + plain + "/data: want a directory, but this path or one of its parents is a file\n"},
-		{"a dataLogDir that is a file", []string{"dataDir=" + dir, "dataLogDir=" + plain, "clientPort=2181"}, 1,
+		{"a dataLogDir that is a file", []string{"dataDir=" + dir, "dataLogDir=" + plain, cmdtest.ClientPort(t)}, 1,
 			"troupe: dataLogDir=" + plain + ": open " + plain + ": not a directory\n"},
-		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, "clientPort=2181"}, 1,
+		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, cmdtest.ClientPort(t)}, 1,
 			"troupe: " + foreign + "/version-2/log.1: there is no snapshot, and no complete transaction"},
-		{"a dataDir that is not mounted", []string{"dataDir=" + dir + "/mount", "clientPort=2181", "datadir.autocreate=false"}, 1,
+		{"a dataDir that is not mounted", []string{"dataDir=" + dir + "/mount", cmdtest.ClientPort(t), "datadir.autocreate=false"}, 1,
 			"troupe: cannot find the data directory, and datadir.autocreate=false"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestCheck_RefusesDataDirBehindDanglingLink(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), link))
 	for _, dir := range []string{link, filepath.Join(link, "data")} {
-		status, _, errs := cmdtest.Run(t, "check", cmdtest.WriteConfig(t, "dataDir="+dir, "clientPort=2181"))
+		status, _, errs := cmdtest.Run(t, "check", cmdtest.WriteConfig(t, "dataDir="+dir, cmdtest.ClientPort(t)))
 		if want := link + " is a symbolic link"; status != 1 || !strings.Contains(errs, want) {
 			t.Errorf("%s: got status %d, errors %q; want status 1 and %q", dir, status, errs, want)
 		}
@@ -134,7 +134,7 @@ func TestServer_DataDirErrorNamesTheSetting(t *testing.T) {
 		{"dataDir=" + dir + "\ndataLogDir=" + plain + "/data", "troupe: dataLogDir=" + plain + "/data: mkdir "},
 	} {
 		for _, name := range []string{"server", "start"} {
-			status, _, errs := cmdtest.Run(t, name, cmdtest.WriteConfig(t, c.lines, "clientPort=2181"))
+			status, _, errs := cmdtest.Run(t, name, cmdtest.WriteConfig(t, c.lines, cmdtest.ClientPort(t)))
 			if status != 1 || !strings.Contains(errs, c.want) || strings.Count(errs, "\n") != 1 {
 				t.Errorf("%s: status %d, errors %q, want %q", name, status, errs, c.want)
 			}
