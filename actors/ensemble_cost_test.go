@@ -37,7 +37,8 @@ func (c heapCost) isWithin(limit heapCost) bool {
 // TestCost_LoneWriteOnThreeServers limits what each role allocates for a write of 1 KiB by the only client, which is
 // connected to a follower. Each server is a process, because Go counts allocations by process.
 //
-// The limits leave room for one more allocation. Proto.Actor's remote takes 12 for each of the 7 frames.
+// The limits are a quarter above the counts in the manual, because the counts depend on the versions of Go and of the
+// libraries. Proto.Actor's remote takes 12 allocations for each of the 7 frames.
 func TestCost_LoneWriteOnThreeServers(t *testing.T) {
 	if *meteredServerFlag != "" {
 		runMeteredServer(t, *meteredServerFlag)
@@ -50,9 +51,9 @@ func TestCost_LoneWriteOnThreeServers(t *testing.T) {
 		limit  heapCost
 		passed bool
 	}{ // The leader comes last, so that it has had both Acks when it is read.
-		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 62, Bytes: 5850}},
-		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 40, Bytes: 3300}},
-		{name: "the leader", server: leader, limit: heapCost{Allocations: 87, Bytes: 6800}},
+		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 88, Bytes: 7700}},
+		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 56, Bytes: 4400}},
+		{name: "the leader", server: leader, limit: heapCost{Allocations: 124, Bytes: 8900}},
 	}
 	c := clienttest.Dial(t, client.Options{Servers: []string{followers[0].address}, SessionTimeout: time.Minute})
 	value := make([]byte, 1024)

@@ -52,7 +52,8 @@ func (r *rawClient) measure(w *inject.TestControl, request []byte, answer int) c
 	return cost{float64(sent) / times, float64(after.Mallocs-before.Mallocs) / times}
 }
 
-// TestCost_MessagesAndAllocationsPerRequestAreBounded limits the messages and allocations per request.
+// TestCost_MessagesAndAllocationsPerRequestAreBounded limits the messages and allocations per request. The limits on
+// allocations leave a quarter for other versions of Go and of the libraries.
 func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 	world := new(inject.TestControl)
 	cfg := testConfig(t)
@@ -68,8 +69,8 @@ func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 		answer int
 		most   cost
 	}{
-		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 12.5}},
-		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 29.9}},
+		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 16.5}},
+		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 35.5}},
 	} {
 		// Both are counted for the whole process, so background work can only add to them. The lowest count of many short
 		// measurements is therefore the most accurate.

@@ -1,9 +1,6 @@
 package wire
 
-import (
-	"fmt"
-	"sync"
-)
+import "fmt"
 
 // Request is a decoded operation of the client protocol. It is immutable once created.
 type Request interface {
@@ -97,20 +94,13 @@ func DecodeRequest(op OpCode, body []byte) (Request, error) {
 	if r == nil {
 		return nil, UnknownOp(op)
 	}
-	d := decoders.Get().(*Decoder)
-	d.buf = body
-	r.decode(d)
-	err := d.err
-	*d = Decoder{}
-	decoders.Put(d)
-	if err != nil {
-		return nil, fmt.Errorf("%v: %w", op, err)
+	d := Decoder{buf: body}
+	r.decode(&d)
+	if d.err != nil {
+		return nil, fmt.Errorf("%v: %w", op, d.err)
 	}
 	return r, nil
 }
-
-// decoders has the Decoders of DecodeRequest. A local variable would escape through Request.decode.
-var decoders = sync.Pool{New: func() any { return new(Decoder) }}
 
 // EncodeRequest appends a request's body.
 func (e *Encoder) EncodeRequest(r Request) { r.encode(e) }

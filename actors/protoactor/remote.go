@@ -40,22 +40,16 @@ func (m *endpointMailbox) RegisterHandlers(invoker actor.MessageInvoker, _ actor
 	// The type is unexported. TestAssumption_RemoteWritesOnTheSendersGoroutine fails if it is renamed.
 	if c, ok := invoker.(actor.Context); ok && reflect.TypeOf(c.Actor()).String() == "*remote.endpointWriter" {
 		m.inline = true
-		invoker = &batchingInvoker{MessageInvoker: invoker, batch: make([]any, 1)}
+		invoker = batchingInvoker{invoker}
 	}
 	m.mailbox.RegisterHandlers(invoker, dispatcher)
 	m.testControl = nil // the remote's actors are not the server's: a test neither halts nor counts them
 }
 
 // batchingInvoker passes each message to the endpoint writer as a batch of one, since the writer accepts only batches.
-type batchingInvoker struct {
-	actor.MessageInvoker
-	batch any // a []any of one element, which is reused
-}
+type batchingInvoker struct{ actor.MessageInvoker }
 
 // InvokeUserMessage implements actor.MessageInvoker.
-func (i *batchingInvoker) InvokeUserMessage(message any) {
-	batch := i.batch.([]any)
-	batch[0] = message
-	i.MessageInvoker.InvokeUserMessage(i.batch)
-	batch[0] = nil
+func (i batchingInvoker) InvokeUserMessage(message any) {
+	i.MessageInvoker.InvokeUserMessage([]any{message})
 }

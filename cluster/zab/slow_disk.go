@@ -103,12 +103,13 @@ func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
 	if n.stage != stageServing || len(n.unacked) == 0 || z <= max(n.acked, n.quorumCommitSent) {
 		return out
 	}
+	m := &peermsg.QuorumCommit{JoinAttemptID: n.joinAttempt, Zxid: z}
 	switch due := n.unacked[0].sentAt + slowAckThreshold; {
-	case r.version.active < peermsg.MinClusterVersion((*peermsg.QuorumCommit)(nil)):
+	case r.version.active < peermsg.MinClusterVersion(m):
 	case due <= r.now || n.clientAwaits > max(n.acked, n.quorumCommitSent):
 		n.quorumCommitSent = z
 		n.commitSent = max(n.commitSent, z)
-		return append(out, Send{n.id, &peermsg.QuorumCommit{JoinAttemptID: n.joinAttempt, Zxid: z}})
+		return append(out, Send{n.id, m})
 	case r.ackTimer <= r.now: // one timer serves all learners, and is not moved for each write
 		r.ackTimer = due
 		return append(out, FlushWithin{Delay: due - r.now, Timer: SlowAckTimer})

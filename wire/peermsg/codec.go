@@ -2,7 +2,6 @@ package peermsg
 
 import (
 	"fmt"
-	"sync"
 
 	"troupe/wire"
 	"troupe/wire/internal/pack"
@@ -33,23 +32,12 @@ type coder struct {
 	sharing  bool         // large records are not copied: see PackParts
 }
 
-// decoders has the coders of UnpackMessage, which any goroutine may call.
-var decoders = sync.Pool{New: func() any { return new(coder) }}
-
 // pack appends a message to dst, and leaves the result in p.w.
 func (p *Packer) pack(dst []byte, m PeerMessage, sharing bool) {
 	p.coder = coder{packer: p, sharing: sharing}
 	p.w.Reset(dst)
 	p.w.Uint(uint64(m.kind()))
 	m.code(&p.coder)
-}
-
-// unpack decodes the fields of a message.
-func unpack(u *pack.Reader, m PeerMessage) {
-	c := decoders.Get().(*coder)
-	c.unpacker = u
-	m.code(c)
-	decoders.Put(c)
 }
 
 func codeUint[T ~uint8 | ~uint32 | ~uint64](c *coder, v *T) {

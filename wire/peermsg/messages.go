@@ -456,7 +456,7 @@ func UnpackMessage(b []byte) (PeerMessage, error) {
 		u.Fail(fmt.Errorf("unknown message type %d", kind))
 	} else {
 		m = fresh()
-		unpack(u, m)
+		m.code(&coder{unpacker: u})
 	}
 	if err := u.End(); err != nil {
 		return nil, fmt.Errorf("peer message: %w", err)

@@ -84,7 +84,6 @@ func (e *evaluation) children(of string, paths []string) []string {
 	below := strings.TrimSuffix(of, "/") + "/"
 	fresh := e.overlay[of].znode != nil && e.overlay[of].znode.Czxid == e.rec.Zxid // recreated by this record, so the stored children are obsolete
 	if !fresh {
-		e := *e // only read: the loop's body is a closure, and would move every record's evaluation to the heap
 		for name := range e.storedChildNames(of) {
 			if o, changed := e.overlay[below+name]; !changed || o.znode != nil {
 				paths = append(paths, below+name)
