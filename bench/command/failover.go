@@ -17,14 +17,18 @@ const failoverLong = `Measure the write outage when a server of an ensemble fail
 The command starts the servers, each as a process, with their data in a new
 directory below --dir, which is removed at the end. Sessions on all servers write
 all the time; the main result is the longest time between two successful writes of
-any sessions after the fault. Faults:
+any sessions after the fault. The command also counts the sessions that were
+disconnected and the writes that failed, with those of the faulty server apart.
+Faults:
 
-  kill-leader     SIGKILL
-  stop-leader     SIGTERM
-  pause-leader    SIGSTOP: its connections stay open, and it answers nothing
-  isolate-leader  it is partitioned from the other servers
-  kill-follower   SIGKILL
-  restart         a killed follower starts again and has to catch up`
+  kill-leader      SIGKILL
+  stop-leader      SIGTERM
+  pause-leader     SIGSTOP: its connections stay open, and it answers nothing
+  isolate-leader   it is partitioned from the other servers
+  kill-follower    SIGKILL
+  restart          a killed follower starts again and has to catch up
+  short-pause      SIGSTOP for the leader, and SIGCONT after --interruption
+  short-partition  no data passes between the servers for --interruption`
 
 // newFailover is the command "troupe bench failover".
 func newFailover() *cobra.Command {
@@ -33,7 +37,7 @@ func newFailover() *cobra.Command {
 	for _, f := range o.Faults {
 		faults = append(faults, string(f))
 	}
-	var lead, after, away float64
+	var lead, after, away, interruption float64
 	var out output
 	cmd := &cobra.Command{
 		Use:          "failover",
@@ -47,6 +51,7 @@ func newFailover() *cobra.Command {
 				o.Faults = append(o.Faults, failover.Fault(f))
 			}
 			o.Warmup, o.LoadAfterFault, o.FollowerDowntime = seconds(lead), seconds(after), seconds(away)
+			o.Interruption = seconds(interruption)
 			return measure(cmd, &o.Options, out, func(ctx context.Context) (results, error) {
 				return failover.Run(ctx, o)
 			})
@@ -64,6 +69,7 @@ func newFailover() *cobra.Command {
 	fs.Float64Var(&lead, "lead", o.Warmup.Seconds(), "seconds of load before a fault")
 	fs.Float64Var(&after, "after", o.LoadAfterFault.Seconds(), "seconds of load after it, at least")
 	fs.Float64Var(&away, "away", o.FollowerDowntime.Seconds(), "restart: seconds between the kill of the follower and its start")
+	fs.Float64Var(&interruption, "interruption", o.Interruption.Seconds(), "seconds of a short pause or partition")
 	out.bind(cmd, &o.Options)
 	return cmd
 }

@@ -45,6 +45,23 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 	}
 }
 
+func TestCountSessions_GroupsByTheServerAtTheFault(t *testing.T) {
+	fault := time.Unix(1000, 0)
+	write := func(server string, conn, sentMillis int) clients.LoggedRequest {
+		return clients.LoggedRequest{Server: server, ConnIndex: conn, SentAt: fault.Add(time.Duration(sentMillis) * time.Millisecond)}
+	}
+	faulty, others := countSessions([]clients.RequestLog{
+		{write("a", 1, -5), write("a", 1, 5)},
+		{write("a", 1, -5), write("b", 2, 5), write("c", 3, 6)},  // counts once
+		{write("a", 1, -9), write("b", 2, -5), write("b", 2, 5)}, // moved before the fault
+		{write("b", 1, -5), write("b", 2, 5)},                    // returned to the same server
+		{write("c", 1, -5), write("", 0, 5)},                     // expired
+	}, fault, "a")
+	if faulty.String() != "1 of 2" || others.String() != "2 of 3" {
+		t.Errorf("disconnected: %v on the faulty server, and %v on the others; want 1 of 2, and 2 of 3", faulty, others)
+	}
+}
+
 func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	good := Defaults()
 	if err := good.check(); err != nil {
@@ -57,6 +74,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 		"no fault":     func(o *Options) { o.Faults = nil },
 		"servers":      func(o *Options) { o.Servers = 2 },
 		"lead":         func(o *Options) { o.Warmup = time.Millisecond },
+		"interruption": func(o *Options) { o.Interruption = 0 },
 		"window":       func(o *Options) { o.LatencyWindow = 0 },
 	} {
 		o := Defaults()
@@ -74,11 +92,9 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 		t.Skip("starts real servers")
 	}
 	o := Defaults()
-	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 2
-	o.Faults = []Fault{RestartFollower}
-	if servertest.LongTestsEnabled() {
-		o.Faults = []Fault{KillLeader, RestartFollower, IsolateLeader} // IsolateLeader needs an ensemble with proxies
-	}
+	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 3
+	o.Faults = []Fault{KillLeader, RestartFollower, ShortPause, IsolateLeader, ShortPartition}
+	o.Interruption = 200 * time.Millisecond
 	o.LatencyWindow, o.Warmup, o.LoadAfterFault, o.FollowerDowntime, o.Progress = 100*time.Millisecond, 100*time.Millisecond,
 		100*time.Millisecond, 50*time.Millisecond, io.Discard
 	o.ExtraConfig = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
@@ -99,6 +115,9 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 		s := row.Targets[0].Samples[0]
 		if s.WriteOutageMillis <= 0 || row.Fault == RestartFollower && s.StartupMillis <= 0 {
 			t.Errorf("%s: got %+v; want a positive outage, and a startup time after a restart", row.Fault, s)
+		}
+		if s.FaultyServer.Sessions+s.OtherServers.Sessions != o.Sessions || row.Fault == KillLeader && s.FaultyServer.Disconnected != 1 {
+			t.Errorf("%s: got %+v; want all sessions counted, and the one of a killed leader disconnected", row.Fault, s)
 		}
 		if !strings.Contains(table.String(), "| "+string(row.Fault)+" | troupe |") {
 			t.Errorf("%s is not in the table:\n%s", row.Fault, table.String())

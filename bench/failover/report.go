@@ -22,6 +22,8 @@ type Settings struct {
 	ValueBytes int      `json:"value"`
 	Config     []string `json:"config,omitempty"`
 	JVMHeap    string   `json:"heap"`
+	// InterruptionSeconds is how long a short fault lasts.
+	InterruptionSeconds float64 `json:"interruptionSeconds"`
 }
 
 // FaultResults holds the results for one fault on all targets.
@@ -34,6 +36,23 @@ type FaultResults struct {
 type TargetSamples struct {
 	Target  string   `json:"target"`
 	Samples []Sample `json:"samples"`
+}
+
+// Disturbance is what the clients have noticed of a fault, summed over all rounds. The fields are those of Sample.
+type Disturbance struct {
+	FaultyServer, OtherServers        SessionCount
+	IndeterminateWrites, FailedWrites int
+}
+
+// Disturbance adds up the samples.
+func (t *TargetSamples) Disturbance() (d Disturbance) {
+	for _, s := range t.Samples {
+		d.FaultyServer.add(s.FaultyServer)
+		d.OtherServers.add(s.OtherServers)
+		d.IndeterminateWrites += s.IndeterminateWrites
+		d.FailedWrites += s.FailedWrites
+	}
+	return d
 }
 
 func writeOutage(s *Sample) float64 { return s.WriteOutageMillis }
@@ -57,12 +76,16 @@ func (r *Report) Document() *report.Document {
 	b.Paragraphf("%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.",
 		s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
 	b.Header("fault", "target", "figure", "median", "worst", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
-		"writes/s", "lost", "failed", "missed")
+		"writes/s", "lost", "failed", "missed", "disconnected there", "disconnected elsewhere")
 	for _, row := range r.Rows {
 		for i := range row.Targets {
 			row.line(&b, &row.Targets[i])
 		}
 	}
+	b.EmptyLine()
+	b.Paragraph("Failed writes and disconnected sessions are totals of all rounds. " +
+		"The columns lost and disconnected there count those of the faulty server, which is the leader in a short partition. " +
+		"The columns failed and disconnected elsewhere count those of the other servers.")
 	return &b
 }
 
@@ -71,13 +94,10 @@ func (r *FaultResults) line(b *report.Document, t *TargetSamples) {
 	name, headline := headlineMetric(r.Fault)
 	values, gaps := report.Collect(t.Samples, headline), report.Collect(t.Samples, writeOutage)
 	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }
-	var lost, failed int
-	for i := range t.Samples {
-		lost, failed = lost+t.Samples[i].IndeterminateWrites, failed+t.Samples[i].FailedWrites
-	}
-	b.Rowf("%s | %s | %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
+	d := t.Disturbance()
+	b.Rowf("%s | %s | %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f | %v | %v", r.Fault, t.Target,
 		name, report.Median(values), slices.Max(values), report.Median(gaps), slices.Max(gaps),
 		typical(func(s *Sample) float64 { return s.BaselineOutageMillis }), typical(func(s *Sample) float64 { return s.P99BeforeFault }),
 		typical(func(s *Sample) float64 { return s.P99AfterFault }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
-		lost, failed, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }))
+		d.IndeterminateWrites, d.FailedWrites, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }), d.FaultyServer, d.OtherServers)
 }

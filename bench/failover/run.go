@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,8 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	r := &Report{Settings: Settings{o.Servers, o.Rounds, o.Znodes, o.Sessions, o.ValueBytes, o.ExtraConfig, o.JVMHeap}}
+	r := &Report{Settings: Settings{Servers: o.Servers, Rounds: o.Rounds, Znodes: o.Znodes, Sessions: o.Sessions, ValueBytes: o.ValueBytes,
+		Config: o.ExtraConfig, JVMHeap: o.JVMHeap, InterruptionSeconds: o.Interruption.Seconds()}}
 	if err := o.Run(ctx, &r.Header, func() error { return o.measure(ctx, r) }); err != nil {
 		return nil, err
 	}
@@ -30,7 +32,7 @@ func (o *Options) measure(ctx context.Context, r *Report) error {
 	// The proxies that can partition a server add latency, so the other faults use ensembles without them.
 	var direct, proxied []Fault
 	for _, f := range o.Faults {
-		if f == IsolateLeader {
+		if f.needsProxies() {
 			proxied = append(proxied, f)
 		} else {
 			direct = append(direct, f)
@@ -57,12 +59,11 @@ func (o *Options) measureFaults(ctx context.Context, faults []Fault, m *report.M
 			err = errors.Join(err, t.Kill())
 		}
 	}()
-	cuttable := slices.Contains(faults, IsolateLeader)
 	for _, name := range o.Targets {
-		if cuttable && name != string(servers.Troupe) {
-			continue // Apache's servers do not re-form an ensemble after the proxies have stalled their connections
+		if !slices.ContainsFunc(faults, func(f Fault) bool { return f.worksWith(name) }) {
+			continue
 		}
-		t, err := o.newTarget(name, cuttable)
+		t, err := o.newTarget(name, faults[0].needsProxies())
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -88,12 +89,13 @@ func (o *Options) measureFaults(ctx context.Context, faults []Fault, m *report.M
 
 // measureFault measures one fault, alternating between the targets (A B B A).
 func (o *Options) measureFault(ctx context.Context, targets []*target, fault Fault) (FaultResults, error) {
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return !fault.worksWith(t.name) })
 	samples, err := runner.Repeat(&o.Options, len(targets), func(round, i int) (Sample, error) {
 		sample, err := o.runRound(ctx, targets[i], fault)
 		if err != nil {
 			return Sample{}, fmt.Errorf("%s, %s, round %d: %w", fault, targets[i].name, round+1, err)
 		}
-		return sample, o.Progressf("%-14s %-7s %2d  %s", fault, targets[i].name, round+1, sample)
+		return sample, o.Progressf("%-15s %-7s %2d  %s", fault, targets[i].name, round+1, sample)
 	})
 	if err != nil {
 		return FaultResults{}, err
@@ -107,7 +109,7 @@ func (o *Options) measureFault(ctx context.Context, targets []*target, fault Fau
 
 // runRound injects one fault into a target under load, and repairs it.
 func (o *Options) runRound(ctx context.Context, t *target, fault Fault) (Sample, error) {
-	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.FollowerDowntime+o.LoadAfterFault)
+	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.FollowerDowntime+o.Interruption+o.LoadAfterFault)
 	defer cancel()
 	victim, err := t.victim(ctx, fault)
 	if err != nil {
@@ -118,17 +120,19 @@ func (o *Options) runRound(ctx context.Context, t *target, fault Fault) (Sample,
 		return Sample{}, err
 	}
 	var at roundTimes
-	if err = c.successAfter(ctx, time.Now()); err == nil {
+	if err = c.awaitEachSession(ctx, time.Now()); err == nil {
 		at, err = o.injectAfterWarmup(ctx, t, fault, victim)
 	}
 	if err == nil {
-		err = c.successAfter(ctx, at.fault.Add(o.LoadAfterFault))
+		err = c.awaitEachSession(ctx, cmp.Or(at.repaired, at.fault).Add(o.LoadAfterFault))
 	}
-	writes := c.stop()
+	logs := c.stop()
 	if err = errors.Join(err, t.repair(ctx, fault, victim)); err != nil {
 		return Sample{}, err
 	}
+	writes := finishedWrites(logs)
 	s := measure(writes, at.fault, t.Addr(victim), o.LatencyWindow)
+	s.FaultyServer, s.OtherServers = countSessions(logs, at.fault, t.Addr(victim))
 	if fault == RestartFollower {
 		s.StartupMillis, s.WritesWhileDown = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
 	}
@@ -139,6 +143,7 @@ func (o *Options) runRound(ctx context.Context, t *target, fault Fault) (Sample,
 // was started again.
 type roundTimes struct {
 	fault          time.Time
+	repaired       time.Time // set only for a short fault
 	killed, served time.Time // set only for the fault RestartFollower
 }
 
@@ -148,17 +153,25 @@ func (o *Options) injectAfterWarmup(ctx context.Context, t *target, fault Fault,
 		return at, err
 	}
 	at.fault = time.Now()
-	if err := t.inject(fault, victim); err != nil || fault != RestartFollower {
-		return at, errors.Join(err, servers.Sleep(ctx, o.LoadAfterFault))
-	}
-	at.killed = at.fault
-	if err := servers.Sleep(ctx, o.FollowerDowntime); err != nil {
+	if err := t.inject(fault, victim); err != nil {
 		return at, err
 	}
-	at.fault = time.Now()
-	if err := t.Start(ctx, victim); err != nil {
-		return at, err
+	switch {
+	case fault.IsShort():
+		if err := errors.Join(servers.Sleep(ctx, o.Interruption), t.repair(ctx, fault, victim)); err != nil {
+			return at, err
+		}
+		at.repaired = time.Now()
+	case fault == RestartFollower:
+		at.killed = at.fault
+		if err := servers.Sleep(ctx, o.FollowerDowntime); err != nil {
+			return at, err
+		}
+		at.fault = time.Now()
+		if err := t.Start(ctx, victim); err != nil {
+			return at, err
+		}
+		at.served = time.Now()
 	}
-	at.served = time.Now()
 	return at, servers.Sleep(ctx, o.LoadAfterFault)
 }

@@ -2,6 +2,7 @@ package failover
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"troupe/bench/clients"
@@ -25,10 +26,55 @@ type Sample struct {
 	// counts all other failed writes.
 	IndeterminateWrites int `json:"lost"`
 	FailedWrites        int `json:"failed"`
+	// FaultyServer and OtherServers count the sessions by the server that they were connected to when the fault began.
+	FaultyServer SessionCount `json:"faultyServer"`
+	OtherServers SessionCount `json:"otherServers"`
 	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and WritesWhileDown
 	// is how many writes succeeded while it did not serve.
 	StartupMillis   float64 `json:"startMs,omitempty"`
 	WritesWhileDown int     `json:"missed,omitempty"`
+}
+
+// SessionCount says how many sessions of a group have lost their connection at least once.
+type SessionCount struct {
+	Sessions     int `json:"sessions"`
+	Disconnected int `json:"disconnected"`
+}
+
+func (c *SessionCount) add(other SessionCount) {
+	c.Sessions += other.Sessions
+	c.Disconnected += other.Disconnected
+}
+
+// String returns a text such as "2 of 7".
+func (c SessionCount) String() string { return fmt.Sprintf("%d of %d", c.Disconnected, c.Sessions) }
+
+// countSessions counts the sessions of the faulty server and of the others, given the writes of each session.
+func countSessions(logs []clients.RequestLog, fault time.Time, victim string) (faulty, others SessionCount) {
+	for _, log := range logs {
+		var before clients.LoggedRequest // the last write that was sent before the fault
+		count := SessionCount{Sessions: 1}
+		for _, w := range log {
+			if w.SentAt.Before(fault) {
+				before = w
+			} else if w.ConnIndex != before.ConnIndex {
+				count.Disconnected = 1
+			}
+		}
+		if before.Server == victim {
+			faulty.add(count)
+		} else {
+			others.add(count)
+		}
+	}
+	return faulty, others
+}
+
+// finishedWrites returns the writes of all sessions that have ended, in order of completion.
+func finishedWrites(logs []clients.RequestLog) []clients.LoggedRequest {
+	writes := slices.DeleteFunc(slices.Concat(logs...), func(e clients.LoggedRequest) bool { return e.EndedAt.IsZero() })
+	slices.SortStableFunc(writes, func(a, b clients.LoggedRequest) int { return a.EndedAt.Compare(b.EndedAt) })
+	return writes
 }
 
 // measure computes a round's results from its writes in order of completion, the time of the fault, and the faulty
@@ -83,5 +129,5 @@ func (s Sample) String() string {
 	if s.StartupMillis > 0 {
 		text += fmt.Sprintf("  start %.0f ms, missed %d", s.StartupMillis, s.WritesWhileDown)
 	}
-	return text
+	return text + fmt.Sprintf("  disconnected %v and %v", s.FaultyServer, s.OtherServers)
 }

@@ -51,7 +51,7 @@ func (t *target) start(ctx context.Context, o *Options) error {
 }
 
 // victim waits until every server is a leader or a follower, and returns the index of the server into which the fault
-// is to be injected.
+// is to be injected. For a partition of all servers, that is the leader.
 func (t *target) victim(ctx context.Context, fault Fault) (int, error) {
 	const interval = 20 * time.Millisecond
 	for {
@@ -79,10 +79,15 @@ func (t *target) inject(fault Fault, server int) error {
 	switch fault {
 	case StopLeader:
 		return s.Signal(syscall.SIGTERM)
-	case PauseLeader:
+	case PauseLeader, ShortPause:
 		return s.Signal(syscall.SIGSTOP)
 	case IsolateLeader:
 		t.Isolate(server)
+		return nil
+	case ShortPartition:
+		for each := range t.Servers {
+			t.Isolate(each)
+		}
 		return nil
 	}
 	return s.Signal(syscall.SIGKILL)
@@ -92,9 +97,9 @@ func (t *target) inject(fault Fault, server int) error {
 func (t *target) repair(ctx context.Context, fault Fault, server int) error {
 	s := t.Servers[server]
 	switch fault {
-	case PauseLeader:
+	case PauseLeader, ShortPause:
 		return errors.Join(s.Signal(syscall.SIGCONT), s.WaitServing(ctx))
-	case IsolateLeader:
+	case IsolateLeader, ShortPartition:
 		t.Heal()
 		return s.WaitServing(ctx)
 	case RestartFollower:

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"troupe/bench/clients"
 	"troupe/bench/loadgen"
+	"troupe/bench/servers"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -32,15 +32,15 @@ type writers struct {
 	workers *loadgen.WorkerGroup
 
 	mu            sync.Mutex
-	lastSuccessAt time.Time     // when the latest successful write was sent
-	next          chan struct{} // closed and replaced whenever latest changes
+	lastSuccessAt []time.Time // per client, when its latest successful write was sent
 }
 
 // startWriters opens the sessions, which write until stop is called.
 func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, error) {
-	c := &writers{clients: make([]*clients.Client, o.Sessions), expired: make([]clients.LoggedRequest, o.Sessions), next: make(chan struct{})}
+	c := &writers{clients: make([]*clients.Client, o.Sessions), expired: make([]clients.LoggedRequest, o.Sessions),
+		lastSuccessAt: make([]time.Time, o.Sessions)}
 	sessions, err := loadgen.OpenAll(o.Sessions, addrs, func(i int, addrs []string) (_ *client.Session, err error) {
-		c.clients[i], err = clients.Open(client.Options{Servers: addrs, SessionTimeout: sessionTimeout, ConnectTimeout: connectTimeout, RetryPause: retryPause})
+		c.clients[i], err = openOnFirst(ctx, addrs)
 		if err != nil {
 			return nil, err
 		}
@@ -62,6 +62,25 @@ func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, er
 	return c, nil
 }
 
+// openOnFirst opens a session on the first of the servers, so that each server has its share of them. A cold JVM misses
+// connectTimeout, and the session then moves on.
+func openOnFirst(ctx context.Context, addrs []string) (*clients.Client, error) {
+	for {
+		c, err := clients.Open(client.Options{Servers: addrs, SessionTimeout: sessionTimeout, ConnectTimeout: connectTimeout, RetryPause: retryPause})
+		if err != nil {
+			return nil, err
+		}
+		conn, err := c.Session.Wait(ctx)
+		if err == nil && conn.Server() == addrs[0] {
+			return c, nil
+		}
+		_ = c.Session.Close(ctx) // it expires otherwise
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
 func path(session int) string { return fmt.Sprintf("%s/writer%d", root, session) }
 
 // ready creates the znode that a session writes to.
@@ -78,50 +97,63 @@ func ready(ctx context.Context, session *client.Session, path string) error {
 // write performs one write of a client. The outcome is recorded in the client's history.
 func (c *writers) write(ctx context.Context, i int) error {
 	e, err := c.clients[i].Do(ctx, c.sets[i])
-	if errors.Is(err, client.ErrSessionExpired) {
+	switch {
+	case errors.Is(err, client.ErrSessionExpired):
 		now := time.Now()
 		c.expired[i] = clients.LoggedRequest{SentAt: now, EndedAt: now}
 		<-ctx.Done() // the session cannot write any more
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if e.Acknowledged() && e.SentAt.After(c.lastSuccessAt) {
-		c.lastSuccessAt = e.SentAt
-		close(c.next)
-		c.next = make(chan struct{})
+	case e.Acknowledged():
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.lastSuccessAt[i] = e.SentAt
 	}
 	return nil
 }
 
-// successAfter waits until a write that was sent after the given time has succeeded.
-func (c *writers) successAfter(ctx context.Context, moment time.Time) error {
+// awaitEachSession waits until each session has expired, or has succeeded with a write that it sent after the given time.
+// Until then, a session may yet be disconnected: the clients of a paused server notice only after seconds.
+func (c *writers) awaitEachSession(ctx context.Context, moment time.Time) error {
+	const interval = 10 * time.Millisecond
 	for {
-		c.mu.Lock()
-		found, next := c.lastSuccessAt.After(moment), c.next
-		c.mu.Unlock()
-		if found {
+		written, waiting := c.countWritten(moment)
+		if written > 0 && waiting == 0 {
 			return nil
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
-			return fmt.Errorf("no write succeeds: %w", context.Cause(ctx))
+		if err := servers.Sleep(ctx, interval); err != nil {
+			return fmt.Errorf("no write succeeds for %d of %d sessions: %w", len(c.clients)-written, len(c.clients), err)
 		}
 	}
 }
 
-// stop closes the sessions, and returns all finished writes in order of completion.
-func (c *writers) stop() (writes []clients.LoggedRequest) {
+// countWritten counts the sessions that have written after a time, and those that still can.
+func (c *writers) countWritten(moment time.Time) (written, waiting int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, at := range c.lastSuccessAt {
+		if at.After(moment) {
+			written++
+		} else if c.clients[i].Session.State() != client.Expired {
+			waiting++
+		}
+	}
+	return written, waiting
+}
+
+// stop closes the sessions, and returns the writes of each.
+func (c *writers) stop() (logs []clients.RequestLog) {
 	_ = c.workers.Stop() // writers return no errors; failed writes are in the histories
 	var sessions []*client.Session
-	for _, w := range c.clients {
-		writes, sessions = append(writes, w.RequestLog()...), append(sessions, w.Session)
+	for i, w := range c.clients {
+		log := w.RequestLog()
+		if !c.expired[i].EndedAt.IsZero() {
+			log = append(log, c.expired[i])
+		}
+		logs = append(logs, log)
+		sessions = append(sessions, w.Session)
 	}
 	// Errors are ignored: a session that cannot be closed now expires later.
 	late, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = loadgen.CloseAll(late, sessions)
-	writes = slices.DeleteFunc(append(writes, c.expired...), func(e clients.LoggedRequest) bool { return e.EndedAt.IsZero() })
-	slices.SortStableFunc(writes, func(a, b clients.LoggedRequest) int { return a.EndedAt.Compare(b.EndedAt) })
-	return writes
+	return logs
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"troupe/bench/failover"
 	"troupe/bench/load"
 	"troupe/bench/report"
 )
@@ -65,6 +64,9 @@ func writeSummary(b *report.Document, all results, _ string) error {
 			}
 		}
 		b.EmptyLine()
+	}
+	if err := from(summarizeDisturbance)(b, all, "failover"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
 	if len(releases) > 1 {
 		for i, release := range releases {
@@ -124,19 +126,6 @@ func summarizeLatency(b *report.Document, r *load.Report) {
 	atRate := fmt.Sprintf(" at %s requests per second, ms", report.FormatNumber(r.Settings.Rate))
 	summarizeCost(b, "p99 of reads"+atRate, compare(readP99))
 	summarizeCost(b, "p99 of writes"+atRate, compare(writeP99))
-}
-
-func summarizeFailover(b *report.Document, r *failover.Report) {
-	for _, row := range r.Rows {
-		if row.Fault != failover.KillLeader {
-			continue
-		}
-		c := make(costs)
-		for _, t := range row.Targets {
-			c[t.Target] = outage(&t)
-		}
-		summarizeCost(b, "write outage when the leader is killed, ms", c.compare(false))
-	}
 }
 
 func summarizeFootprint(b *report.Document, r *load.Report) {

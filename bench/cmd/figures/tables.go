@@ -9,7 +9,6 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
-	"troupe/bench/failover"
 	"troupe/bench/load"
 	"troupe/bench/model"
 	"troupe/bench/report"
@@ -33,9 +32,13 @@ func encryption(s load.Settings) string {
 
 // pair formats a value of each target, as "Troupe / ZooKeeper".
 func pair[Target any](targets []Target, value func(*Target) float64) string {
+	return joinPair(targets, func(t *Target) string { return report.FormatNumber(value(t)) })
+}
+
+func joinPair[Target any](targets []Target, format func(*Target) string) string {
 	var cells []string
-	for _, v := range report.Collect(targets, value) {
-		cells = append(cells, report.FormatNumber(v))
+	for i := range targets {
+		cells = append(cells, format(&targets[i]))
 	}
 	return strings.Join(cells, " / ")
 }
@@ -162,21 +165,6 @@ func writeFootprint(b *report.Document, r *load.Report) {
 	row("the same after `kill -9`", func(t *load.TargetFootprint) float64 { return report.Median(t.CrashStartMillis) })
 	b.EmptyLine()
 	b.Paragraph(describeTransports(transports) + describeSource(r.Header, english.Plural(r.Settings.Rounds, "start", "")))
-}
-
-func outage(t *failover.TargetSamples) report.Spread {
-	return report.SpreadOf(report.Collect(t.Samples, func(s *failover.Sample) float64 { return s.WriteOutageMillis }))
-}
-
-func writeFailover(b *report.Document, r *failover.Report) {
-	b.Header("fault", "system", "time without writes, ms")
-	for _, row := range r.Rows {
-		for _, t := range row.Targets {
-			b.Rowf("%s | %s | %s", row.Fault, systemName(t.Target, false), outage(&t))
-		}
-	}
-	b.EmptyLine()
-	b.Paragraph(describeSource(r.Header, runs(r.Settings.Rounds)))
 }
 
 // writeScenarios writes Troupe's results. A result's name has the form "case: metric", and each case is named once.

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"troupe/bench/failover"
+	"troupe/bench/load"
+	"troupe/bench/report"
+)
+
+func TestFailoverTables_AddUpTheRunsAndTakeTheLessDisturbedZooKeeper(t *testing.T) {
+	twoRuns := func(target string, othersDisconnected int) failover.TargetSamples {
+		s := failover.Sample{WriteOutageMillis: 100, IndeterminateWrites: 1, FailedWrites: othersDisconnected,
+			FaultyServer: failover.SessionCount{Sessions: 7, Disconnected: 1},
+			OtherServers: failover.SessionCount{Sessions: 13, Disconnected: othersDisconnected}}
+		return failover.TargetSamples{Target: target, Samples: []failover.Sample{s, s}}
+	}
+	r := &failover.Report{Settings: failover.Settings{Rounds: 2, Sessions: 20, InterruptionSeconds: 3}, Rows: []failover.FaultResults{
+		{Fault: failover.ShortPause, Targets: []failover.TargetSamples{twoRuns(load.Troupe, 4), twoRuns(load.Apache, 3), twoRuns(load.ApacheNetty, 2)}},
+	}}
+	var b report.Document
+	writeFailover(&b, r)
+	summarizeDisturbance(&b, r)
+	for _, want := range []string{
+		"| short-pause | Troupe | 100 (100 to 100) | 2 of 14 | 2 | 8 of 26 | 8 |",
+		"| the leader pauses for 3 s | 2 of 14 / 2 of 14 | 8 of 26 / 4 of 26 | 10 / 6 |",
+	} {
+		if !strings.Contains(b.Markdown(), want) {
+			t.Errorf("got these tables, want %q in them:\n%s", want, b.Markdown())
+		}
+	}
+}
