@@ -49,6 +49,20 @@ func (c *Config) HasACLScheme(scheme string) bool {
 	return slices.Contains(c.Secure.Login.Schemes, scheme) || scheme == "sasl" && c.Secure.Login.SASL() || scheme == "x509" && c.Secure.TLSEnabled()
 }
 
+// SuperUserSchemes returns the schemes in which super users are configured.
+func (c *Config) SuperUserSchemes() (schemes []string) {
+	if len(c.Secure.Login.SuperUsers) > 0 {
+		schemes = append(schemes, "sasl")
+	}
+	if c.SuperDigest != "" {
+		schemes = append(schemes, "digest")
+	}
+	if c.Secure.SuperUser != "" {
+		schemes = append(schemes, "x509")
+	}
+	return schemes
+}
+
 // AuthSettings returns the settings of the authentication providers.
 func (c *Config) AuthSettings() *authn.Settings {
 	return &authn.Settings{DigestDisabled: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest,

@@ -100,8 +100,10 @@ type Rules struct {
 	CertificateRequired bool
 	// SuperUsersOnly reports whether no ACL makes a user an administrator.
 	SuperUsersOnly bool
-	SkipACL        bool
-	RootACL        []wire.ACL // the ACL of the root znode
+	// SuperUserSchemes are the schemes in which super users are configured.
+	SuperUserSchemes []string
+	SkipACL          bool
+	RootACL          []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
 	// StatsResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
@@ -132,10 +134,18 @@ func (r Rules) AdmissionRefusal(c Caller) (why string) {
 	return ""
 }
 
+// SuperUser names the kinds of super user that the server has, for a refusal. It names no user.
+func (r Rules) SuperUser() string {
+	if len(r.SuperUserSchemes) == 0 {
+		return "a super user (none is configured)"
+	}
+	return "a super user (of the scheme " + strings.Join(r.SuperUserSchemes, " or ") + ")"
+}
+
 // Exclusion returns why the configuration keeps a caller from a right that is not public, or "" if that is left to ACLs.
 func (r Rules) Exclusion(c Caller, right Right) (why string) {
 	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() {
-		return "Not authorized: with admin.superUsersOnly=true, this command needs a super user"
+		return "Not authorized: with admin.superUsersOnly=true, this command needs " + r.SuperUser()
 	}
 	return r.AdmissionRefusal(c)
 }
@@ -156,7 +166,7 @@ func (r Rules) DenialReason(c Caller, right Right) (why string) {
 	case right == RightResetStats:
 		return "Not authorized: authenticate, or add the equivalent four-letter word to 4lw.commands.whitelist"
 	case r.hidesZnodes() && right.bypassesACLs():
-		return "Not authorized: some znodes are protected by ACLs, so authenticate as a super user, or as a user listed in an ACL"
+		return "Not authorized: some znodes are protected by ACLs, so authenticate as " + r.SuperUser() + ", or as a user listed in an ACL"
 	}
 	return ""
 }

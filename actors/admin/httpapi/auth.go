@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/challenge"
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
@@ -58,6 +59,12 @@ func unavailableTree() *responder.TreeStats { return &responder.TreeStats{RootAC
 
 // authorize authenticates the caller, and checks the right that the command requires.
 func (s *authService) authorize(q *commandRequest) (status int, why string) {
+	defer func() {
+		if status == http.StatusUnauthorized || status == http.StatusForbidden {
+			schemes := s.o.Info.Config.WithCurrentCredentials().SuperUserSchemes()
+			q.out.Header().Set(adminapi.SuperUserHeader, strings.Join(schemes, " "))
+		}
+	}()
 	if q.requiredRight == access.RightReadAll {
 		q.out.Header().Set(challenge.NonceHeader, challenge.NewNonce())
 	}
@@ -76,8 +83,8 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 		if all, err := s.o.CanReadAll(q.caller.IDs, treeTimeout); err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
-			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, " +
-				"or as a user whom the ACL of / names with all permissions"
+			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as " + rules.SuperUser() +
+				", or as a user whom the ACL of / names with all permissions"
 		}
 	}
 	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.requiredRight.IsPublic() {
@@ -95,6 +102,7 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		RequiredSchemes:     c.Secure.Login.Required,
 		CertificateRequired: c.RequiresClientCertificate(),
 		SuperUsersOnly:      c.Admin.SuperUsersOnly,
+		SuperUserSchemes:    c.WithCurrentCredentials().SuperUserSchemes(),
 		SkipACL:             d.SkipACL,
 		RootACL:             d.RootACL,
 		HasPrivateZnodes:    d.HasPrivateZnodes,

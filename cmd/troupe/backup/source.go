@@ -246,7 +246,7 @@ func sourceError(url string, r *http.Response) error {
 	why := cmp.Or(reason, r.Status)
 	switch r.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return &authError{fmt.Errorf("%s: %s; --auth needs an administrator, as in digest:super:PASSWORD", url, why)}
+		return &authError{fmt.Errorf("%s: %s; pass --auth for an administrator, or %s", url, why, remote.AdviceForRefusal(r))}
 	case http.StatusTooManyRequests:
 		why = cmp.Or(reason, "another snapshot is being taken: try again") // Apache ZooKeeper's answer gives no reason
 		if r.Header.Get("Retry-After") == "" {

@@ -30,7 +30,7 @@ func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Fea
 		switch err := e.Value.err; {
 		case errors.Is(err, wire.NoNode) && e.Path != "/": // the znode was deleted during the walk
 		case errors.Is(err, wire.NoAuth):
-			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth digest:USER:PASSWORD", e.Path, err)
+			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth or --auth-file", e.Path, err)
 		case err != nil:
 			return fmt.Errorf("%s: %w", e.Path, err)
 		case !ignoredPaths[e.Path]:

@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
@@ -35,6 +36,9 @@ func Connect(ctx context.Context, t *target.Target, isReadOnly bool) (*Ensemble,
 	}
 	if len(t.ID.Auth) == 0 && t.LocalConfig() != nil { // the local socket may prove what the session cannot
 		e.ReconfigAsOwner = func(ctx context.Context, q *wire.Reconfig) error { return reconfigThroughAdmin(ctx, t, q) }
+	}
+	if t.Config != nil {
+		e.superUserAdvice = remote.SuperUserAdvice(t.Config.SuperUserSchemes())
 	}
 	if hasAdmin {
 		e.AdminHealth = t.OwnHealth

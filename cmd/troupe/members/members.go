@@ -43,7 +43,8 @@ type Ensemble struct {
 	hosts           map[wire.ServerID]string // the hosts of members with a wildcard address, discovered by findHosts
 	knownListings   membership.Listings      // the result of listings; nil before the first call
 
-	avoidsPlaintextPorts bool // see target.Target.AvoidsPlaintextPorts
+	superUserAdvice      string // "" if the servers' configuration is not known
+	avoidsPlaintextPorts bool   // see target.Target.AvoidsPlaintextPorts
 }
 
 // ServerState is a server's state as it reports it.

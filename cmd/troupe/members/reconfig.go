@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,6 +77,8 @@ func (e *Ensemble) reconfig(ctx context.Context, next membership.Membership, q *
 	switch {
 	case code == wire.BadArguments:
 		return fmt.Errorf("%w: %w", err, e.explainRejection(ctx, next, q, stated))
+	case code == wire.NoAuth, code == wire.ReconfigDisabled:
+		return fmt.Errorf("%w: %s%s", err, reconfigAdvice[code], cmp.Or(e.superUserAdvice, remote.UnknownSuperUser))
 	case code == wire.NewConfigNoQuorum && filesDiffer:
 		return fmt.Errorf("%w: %s. A leader of release 0.4.0 or earlier also refuses if its own server.N line has another address than the "+
 			"others use, such as 0.0.0.0: correct that line, or upgrade that server", err, reconfigAdvice[code])
@@ -157,7 +160,8 @@ func (e *Ensemble) isSyncing(ctx context.Context, id wire.ServerID) bool {
 	return e.leaderState(ctx, id) == health.Syncing
 }
 
-const becomeSuper = "run the command on a server as its user or root, with its zoo.cfg, or authenticate with --auth-file or --auth digest:super"
+// becomeSuper is continued by the advice for the kind of super user that the servers have.
+const becomeSuper = "run the command on a server as its user or root, with its zoo.cfg, or "
 
 // reconfigAdvice explains the error codes of a reconfig.
 var reconfigAdvice = map[wire.ErrorCode]string{

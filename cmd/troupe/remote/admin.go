@@ -221,7 +221,8 @@ func (a *AdminClient) StatusError(r *http.Response) error {
 	case http.StatusUnauthorized, http.StatusTooManyRequests:
 		return output.Errorf(output.AuthFailed, "%s; check the credentials given with --auth", why)
 	case http.StatusForbidden:
-		return output.Errorf(output.NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an administrator ('troupe help access-control')", why)
+		return output.Errorf(output.NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an administrator "+
+			"('troupe help access-control'), or %s", why, AdviceForRefusal(r))
 	case http.StatusConflict:
 		return output.Errorf(output.PreconditionFailed, "%s", why)
 	case http.StatusServiceUnavailable:
