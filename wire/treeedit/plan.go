@@ -2,7 +2,10 @@ package treeedit
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,6 +25,22 @@ const (
 
 // ErrTooLarge reports that a plan would exceed Edit.MaxPlanBytes. Nothing has been changed.
 var ErrTooLarge = errors.New("the subtree is too large")
+
+// ErrChanged reports that somebody has written to the subtree since its survey. It ends an edit with the scope Unchanged.
+var ErrChanged = errors.New("the subtree has changed")
+
+// Scope says what an edit does about other clients' writes after its survey.
+type Scope string
+
+// The scopes.
+const (
+	// Surveyed changes the paths that the survey has found, in whatever state they are by then.
+	Surveyed Scope = ""
+	// Unchanged changes a znode only if it is still as the survey has found it. A new ACL ignores changes of the data.
+	Unchanged Scope = "unchanged"
+	// Everything is like Surveyed, but a deletion goes on with the znodes that were created meanwhile.
+	Everything Scope = "everything"
+)
 
 // Reason says why a znode stays as it is.
 type Reason string
@@ -55,8 +74,12 @@ type Totals struct {
 
 // Edit describes a change to a subtree.
 type Edit struct {
-	Root string
-	ACL  []wire.ACL // for every znode; nil deletes them
+	Root  string
+	ACL   []wire.ACL // for every znode; nil deletes them
+	Scope Scope
+	// CanCheckStat reports whether the ensemble allows checkStat and setACL in a multi. Without them, the scope Unchanged
+	// compares only a znode's version.
+	CanCheckStat bool
 	// MayDeleteRoot is what the ACL of the root's parent allows, which a client cannot always read.
 	MayDeleteRoot bool
 	// Permits reports whether the connection has a permission on a znode, whose ACL is as getACL has returned it.
@@ -67,6 +90,8 @@ type Edit struct {
 	MaxBatchBytes int
 	// OnProgress is called before each batch, while no request is outstanding. Its error ends the work.
 	OnProgress func(Totals) error
+	// OnReplacedACL, if not nil, is called by the survey for each znode that is to get the new ACL, with its present one.
+	OnReplacedACL func(path string, acl []wire.ACL)
 }
 
 // Plan has the znodes that an edit changes.
@@ -78,15 +103,21 @@ type Plan struct {
 	conn    *client.Conn
 	znodes  []*znode // parents first
 	bytes   int
-	pending []string // parents first
+	pending []*znode // parents first
+
+	hasGrown  bool // a deletion has met a child that the survey had not found
+	wasDenied bool // the server has denied a change that the survey had expected it to allow
 }
 
 type znode struct {
-	path               string
-	parent             *znode
-	kept               Reason // "" if the znode is to be changed
-	ephemeral          bool
-	allowsChildDeletes bool
+	path                string
+	parent              *znode
+	kept                Reason // "" if the znode is to be changed
+	czxid, mzxid, pzxid wire.Zxid
+	version, aversion   int32
+	ephemeral           bool
+	readable            bool // not set with the scope Surveyed
+	allowsChildDeletes  bool
 }
 
 // reading is what a survey keeps of a znode for the time of one batch.
@@ -107,6 +138,19 @@ func (e Edit) Survey(ctx context.Context, conn *client.Conn) (*Plan, error) {
 	}
 	p.decide()
 	return p, nil
+}
+
+// Fingerprint identifies the znodes that the plan changes, and their state. Two surveys have the same fingerprint only if no such
+// znode was created, deleted or given an ACL between them. For a deletion, its data and its children must be untouched too.
+func (p *Plan) Fingerprint() string {
+	hash := sha256.New()
+	for _, z := range p.pending {
+		fmt.Fprintf(hash, "%q %d %d", z.path, z.czxid, z.aversion)
+		if p.deletes() {
+			fmt.Fprintf(hash, " %d %d", z.mzxid, z.pzxid)
+		}
+	}
+	return hex.EncodeToString(hash.Sum(nil))
 }
 
 func (p *Plan) deletes() bool { return p.edit.ACL == nil }
@@ -188,6 +232,14 @@ func (p *Plan) add(r reading) error {
 	if isRoot {
 		p.RootStat = r.stat
 	}
+	if r.kept == "" && !p.deletes() && p.edit.OnReplacedACL != nil {
+		p.edit.OnReplacedACL(r.path, r.acl)
+	}
+	r.czxid = r.stat.Czxid
+	r.mzxid = r.stat.Mzxid
+	r.pzxid = r.stat.Pzxid
+	r.version = r.stat.Version
+	r.aversion = r.stat.Aversion
 	r.ephemeral = r.stat.EphemeralOwner != 0
 	p.znodes = append(p.znodes, r.znode)
 	p.Totals.Found++
@@ -206,6 +258,15 @@ func (p *Plan) checkPermissions(r reading) (err error) {
 	if !allowed {
 		r.kept = Denied
 	}
+	if err != nil || !allowed || p.edit.Scope == Surveyed {
+		return err
+	}
+	// The admin permission was enough for getACL, but checkStat needs the read permission. Everything spares the same znodes as
+	// Unchanged, so that one preview holds for both.
+	r.readable, err = p.edit.Permits(r.path, r.acl, wire.PermRead)
+	if !r.readable && p.deletes() {
+		r.kept = Unreadable
+	}
 	return err
 }
 
@@ -221,7 +282,7 @@ func (p *Plan) decide() {
 	for _, z := range p.znodes {
 		switch z.kept {
 		case "":
-			p.pending = append(p.pending, z.path)
+			p.pending = append(p.pending, z)
 			if z.ephemeral {
 				p.Totals.Ephemeral++
 			}

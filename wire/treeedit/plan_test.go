@@ -182,6 +182,159 @@ func TestPlan_AccountsForConcurrentChanges(t *testing.T) {
 	}
 }
 
+// writes are what another client may do to /t/n001, which has no children.
+var writes = map[string]func(*tree) error{
+	"setData": func(tr *tree) error {
+		_, err := tr.other.Set(tr.t.Context(), "/t/n001", []byte("new"), client.AnyVersion)
+		return err
+	},
+	"setACL": func(tr *tree) error {
+		_, err := tr.other.SetACL(tr.t.Context(), "/t/n001", aclFor(wire.PermAll&^wire.PermWrite), client.AnyVersion)
+		return err
+	},
+	"replace": func(tr *tree) error {
+		_, err := tr.other.Multi(tr.t.Context(), &wire.Delete{Path: "/t/n001", Version: client.AnyVersion},
+			&wire.Create{Kind: wire.OpCreate, Path: "/t/n001", ACL: aclFor(wire.PermAll), Mode: wire.ModeEphemeral})
+		return err
+	},
+	"create a child": func(tr *tree) error {
+		_, err := tr.other.Create(tr.t.Context(), "/t/n001/lock", nil, wire.OpenACL, wire.ModeEphemeral)
+		return err
+	},
+}
+
+func scoped(e treeedit.Edit, scope treeedit.Scope) treeedit.Edit {
+	e.Scope = scope
+	e.CanCheckStat = true
+	return e
+}
+
+// The write comes after the survey, and after the first batch.
+func TestPlan_UnchangedSparesWhatWasWrittenAfterTheSurvey(t *testing.T) {
+	for name, write := range writes {
+		for _, c := range []struct {
+			what                 string
+			acl                  []wire.ACL
+			canCheckStat, vanish bool
+			unnoticed            []string
+		}{
+			{what: "delete", canCheckStat: true},
+			{what: "delete one by one", canCheckStat: true, vanish: true},
+			{what: "delete by versions", unnoticed: []string{"setACL", "replace"}},
+			{what: "ACL", acl: wire.ReadACL, canCheckStat: true, unnoticed: []string{"setData", "create a child"}},
+			{what: "ACL by versions", acl: wire.ReadACL, unnoticed: []string{"setData", "create a child", "replace"}},
+		} {
+			t.Run(c.what+", "+name, func(t *testing.T) {
+				tr := newTree(t)
+				tr.createLeaves(150)
+				e := scoped(editOf(c.acl, func(totals treeedit.Totals) error {
+					if totals.Changed == 0 {
+						return nil
+					}
+					if c.vanish {
+						require.NoError(t, tr.other.Delete(t.Context(), "/t/n040", client.AnyVersion))
+					}
+					return write(tr)
+				}), treeedit.Unchanged)
+				e.CanCheckStat = c.canCheckStat
+				plan := tr.survey(e)
+				err := plan.Apply(t.Context())
+				checkSum(t, plan.Totals)
+				if slices.Contains(c.unnoticed, name) {
+					if err != nil || plan.Totals.Changed != 151 {
+						t.Errorf("result = %+v, %v; want 151 changes", plan.Totals, err)
+					}
+					return
+				}
+				if !errors.Is(err, treeedit.ErrChanged) {
+					t.Errorf("result = %+v, %v; want ErrChanged", plan.Totals, err)
+				}
+				if acl, _, err := tr.other.GetACL(t.Context(), "/t/n001"); err != nil || slices.Equal(acl, c.acl) {
+					t.Errorf("the written znode has the ACL %v, %v; want it spared", acl, err)
+				}
+			})
+		}
+	}
+}
+
+func TestFingerprint_DiffersAfterEachWriteThatMatters(t *testing.T) {
+	for name, write := range writes {
+		for _, acl := range [][]wire.ACL{nil, lockout} {
+			tr := newTree(t)
+			tr.createLeaves(3)
+			e := scoped(editOf(acl, carryOn), treeedit.Unchanged)
+			before := tr.survey(e).Fingerprint()
+			tr.create("/elsewhere", wire.PermAll, wire.ModePersistent)
+			if tr.survey(e).Fingerprint() != before {
+				t.Error("a write outside the subtree has changed the fingerprint")
+			}
+			require.NoError(t, write(tr))
+			if differs, want := tr.survey(e).Fingerprint() != before, acl == nil || name != "setData"; differs != want {
+				t.Errorf("%s, ACL %v: the fingerprint differs = %v, want %v", name, acl, differs, want)
+			}
+		}
+	}
+}
+
+func TestPlan_UnchangedHandlesZnodesThatItCannotCheck(t *testing.T) {
+	for _, acl := range [][]wire.ACL{nil, wire.ReadACL} {
+		tr := newTree(t)
+		tr.create("/t/blind", wire.PermAdmin, wire.ModePersistent)
+		tr.create("/t/plain", wire.PermAll, wire.ModePersistent)
+		plan := tr.survey(scoped(editOf(acl, carryOn), treeedit.Unchanged))
+		forecast := plan.Totals.Pending
+		require.NoError(t, plan.Apply(t.Context()))
+		want := []string{"/t", "/t/blind"}
+		if acl != nil {
+			want = nil
+		}
+		if left := tr.unchanged(); !slices.Equal(left, want) || plan.Totals.Changed != forecast {
+			t.Errorf("ACL %v: %v are left after %+v, want %v and %d changes", acl, left, plan.Totals, want, forecast)
+		}
+	}
+}
+
+func TestPlan_EverythingFollowsAGrowingQueueButEnds(t *testing.T) {
+	for _, items := range []int{3, 1000} {
+		tr := newTree(t)
+		var plan *treeedit.Plan
+		plan = tr.survey(scoped(editOf(nil, func(totals treeedit.Totals) error {
+			if isDeleting := plan != nil && totals.Pending > 0; isDeleting && len(tr.created) <= items {
+				tr.create(fmt.Sprint("/t/item", len(tr.created)), wire.PermAll, wire.ModePersistent)
+			}
+			return nil
+		}), treeedit.Everything))
+		require.NoError(t, plan.Apply(t.Context()))
+		checkSum(t, plan.Totals)
+		left := tr.unchanged()
+		if plan.Totals.Changed != len(tr.created)-len(left) || (len(left) == 0) != (items == 3) || len(left) > 2 {
+			t.Errorf("%d items: result = %+v, and of %d znodes %v are left", items, plan.Totals, len(tr.created), left)
+		}
+	}
+}
+
+func TestPlan_EverythingSparesANewRootOfTheSameName(t *testing.T) {
+	tr := newTree(t)
+	var plan *treeedit.Plan
+	plan = tr.survey(scoped(editOf(nil, func(totals treeedit.Totals) error {
+		switch {
+		case plan == nil:
+		case totals.Pending > 0:
+			tr.create("/t/item", wire.PermAll, wire.ModePersistent)
+		default: // the second survey begins
+			require.NoError(t, tr.other.Delete(t.Context(), "/t/item", client.AnyVersion))
+			require.NoError(t, tr.other.Delete(t.Context(), "/t", client.AnyVersion))
+			tr.create("/t", wire.PermAll, wire.ModePersistent)
+		}
+		return nil
+	}), treeedit.Everything))
+	require.NoError(t, plan.Apply(t.Context()))
+	checkSum(t, plan.Totals)
+	if _, err := tr.other.Exists(t.Context(), "/t", false); err != nil || plan.Totals.Changed != 0 {
+		t.Errorf("result = %+v, and the new root gives %v; want it spared", plan.Totals, err)
+	}
+}
+
 func TestPlan_CountsExactlyAfterAStopOrALostConnection(t *testing.T) {
 	errStop := errors.New("stop")
 	for _, acl := range [][]wire.ACL{nil, lockout} {

@@ -1,5 +1,5 @@
 // Package treeedit deletes a subtree, or applies an ACL to one, with the requests of an ordinary client. The shell's deleteall
-// and setAcl -R use Walk and DeleteAll as they are, and fail as zkCli does. The web console uses them through a Plan, which
+// and setAcl -R use Walk and DeleteAll as they are, and fail as zkCli does. The web console uses a Plan, which
 // tells in advance what will change, and accounts for every znode afterwards.
 package treeedit
 
@@ -64,7 +64,7 @@ func DeleteAll(ctx context.Context, api client.API, paths []string, limits Batch
 	for _, batch := range deleteBatches(reversed(paths), limits) {
 		ops := make([]wire.Request, len(batch))
 		for i, path := range batch {
-			ops[i] = deleteRequest(path)
+			ops[i] = &wire.Delete{Path: path, Version: client.AnyVersion}
 		}
 		_, err := api.Multi(ctx, ops...)
 		if err := onBatch(batch, err); err != nil {
@@ -74,23 +74,25 @@ func DeleteAll(ctx context.Context, api client.API, paths []string, limits Batch
 	return nil
 }
 
-func deleteRequest(path string) wire.Request {
-	return &wire.Delete{Path: path, Version: client.AnyVersion}
+// deleteBytes returns the size of a delete in a multi.
+func deleteBytes(path string) int { return 17 + len(path) }
+
+func deleteBatches(paths []string, limits BatchLimits) [][]string {
+	return splitBatches(paths, limits, deleteBytes)
 }
 
-func deleteBatches(paths []string, limits BatchLimits) (all [][]string) {
-	const header = 17 // bytes that a delete in a multi takes besides its path
+func splitBatches[Z any](znodes []Z, limits BatchLimits, size func(Z) int) (all [][]Z) {
 	begin, bytes := 0, 0
-	for i, p := range paths {
-		bytes += header + len(p)
+	for i, z := range znodes {
+		bytes += size(z)
 		if i > begin && (i-begin == limits.Deletes || bytes > limits.Bytes) {
-			all = append(all, paths[begin:i])
+			all = append(all, znodes[begin:i])
 			begin = i
-			bytes = header + len(p)
+			bytes = size(z)
 		}
 	}
-	if begin < len(paths) {
-		all = append(all, paths[begin:])
+	if begin < len(znodes) {
+		all = append(all, znodes[begin:])
 	}
 	return all
 }

@@ -17,6 +17,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/treeedit"
 )
 
 // editTimeout is the timeout of a znode change made in the web console. editSessionTimeout is the timeout of the short-lived
@@ -282,6 +283,9 @@ type znodeEdit struct {
 	Data    []byte
 	ACL     []adminapi.ACLEntry
 	Version int32 // expected version of the data or of the ACL
+	// If Czxid is set, a deletion spares a znode that has replaced the one that the user has seen, or has got another ACL.
+	Czxid    adminapi.Zxid
+	Aversion int32
 }
 
 // handleEdit applies a console user's edit through a ZooKeeper session with the user's identities, so that ACLs, quotas and
@@ -333,12 +337,29 @@ func (s *consoleService) applyEdit(r *http.Request, e *znodeEdit, acl []wire.ACL
 		case "acl":
 			_, err = c.SetACL(ctx, e.Path, acl, e.Version)
 		case "delete":
-			err = c.Delete(ctx, e.Path, e.Version)
+			err = s.delete(ctx, c, e)
 		default:
 			err = wire.BadArguments
 		}
 		return err
 	})
+}
+
+// delete deletes a znode if it is as the user has seen it.
+func (s *consoleService) delete(ctx context.Context, c *client.Conn, e *znodeEdit) error {
+	if e.Czxid == 0 {
+		return c.Delete(ctx, e.Path, e.Version)
+	}
+	tree, err := s.tree.describe()
+	if err != nil {
+		return errors.Join(client.ErrNotSent, err)
+	}
+	if !canCheckStat(tree) {
+		return c.Delete(ctx, e.Path, e.Version)
+	}
+	check := treeedit.CheckUnchanged(e.Path, wire.Zxid(e.Czxid), treeedit.AnyZxid, e.Aversion)
+	_, err = c.Multi(ctx, check, &wire.Delete{Path: e.Path, Version: e.Version})
+	return err
 }
 
 // create creates a persistent znode for a console user, with the ACL of its parent.

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -18,8 +19,10 @@ import (
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/telemetry/event"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/schema"
 	"troupe/wire/treeedit"
 )
 
@@ -50,6 +53,9 @@ type subtreeEdit struct {
 	// Czxid and Aversion are those of the root that the user has seen. A deletion ignores Aversion.
 	Czxid    adminapi.Zxid
 	Aversion int32
+	// With the scope "unchanged", the edit needs the Fingerprint of its preview, and ends as "changed" if the subtree differs.
+	Scope       treeedit.Scope
+	Fingerprint string
 
 	acl []wire.ACL // nil for a deletion
 }
@@ -62,6 +68,10 @@ type subtreeEvent struct {
 	End    string           `json:"end,omitempty"` // only in the last line; see subtreeEnd
 	Error  string           `json:"error,omitempty"`
 	Reason string           `json:"reason,omitempty"` // of the error, as in writeConsoleError
+
+	// Only the last line of a complete preview has these.
+	Fingerprint string      `json:"fingerprint,omitempty"`
+	ACLs        *aclChanges `json:"acls,omitempty"`
 }
 
 // subtreeRuns has the running edits. A stop is a request of its own, because a browser that closed the edit's request would
@@ -102,6 +112,10 @@ func readSubtreeEdit(body io.Reader) (e subtreeEdit, reason string, _ error) {
 		return e, "path", errInvalidPath
 	case isSystemPath(e.Path), e.Do == "delete" && e.Path == "/":
 		return e, "reserved", errors.New("the path is reserved for the server")
+	case !slices.Contains([]treeedit.Scope{treeedit.Surveyed, treeedit.Unchanged, treeedit.Everything}, e.Scope):
+		return e, "request", errors.New(`the field "scope" must be unchanged or everything`)
+	case !e.Preview && (e.Scope == treeedit.Unchanged) != (e.Fingerprint != ""):
+		return e, "request", errors.New(`the scope unchanged needs the field "fingerprint" of a preview, and no other scope takes one`)
 	case e.Do == "delete":
 		return e, "", nil
 	case e.Do != "acl":
@@ -140,23 +154,42 @@ func (s *consoleService) streamSubtreeEdit(q *commandRequest, e subtreeEdit) {
 	if stream.send(subtreeEvent{Run: run}) != nil {
 		return
 	}
-	totals, err := s.editSubtree(q, e, stream)
-	last := subtreeEvent{Phase: stream.phase, Totals: &totals, End: subtreeEnd(err)}
+	last, err := s.editSubtree(q, e, stream)
+	last.Phase = stream.phase
+	last.End = subtreeEnd(err)
 	if last.End == "failed" {
 		last.Error = err.Error()
 		if code, isCode := errors.AsType[wire.ErrorCode](err); isCode {
 			last.Reason = strconv.Itoa(int(code))
 		}
 	}
-	if totals.Changed+totals.Unknown > 0 {
-		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do+"_subtree").Str("path", e.Path).Str("client", callerIP(q.Request)).
-			Int("found", totals.Found).Int("changed", totals.Changed).Int("unknown", totals.Unknown).Str("end", last.End).
-			Msg("znode changed through the web console")
+	if last.Totals.Changed+last.Totals.Unknown > 0 {
+		s.reportSubtreeEdit(q, e, last.Totals, last.End)
 	}
 	_ = stream.send(last) // the browser may be gone
 }
 
-func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *subtreeStream) (totals treeedit.Totals, _ error) {
+// reportSubtreeEdit records an edit in the log and in the event history.
+func (s *consoleService) reportSubtreeEdit(q *commandRequest, e subtreeEdit, totals *treeedit.Totals, end string) {
+	s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do+"_subtree").Str("path", e.Path).Str("client", callerIP(q.Request)).
+		Int("found", totals.Found).Int("changed", totals.Changed).Int("unknown", totals.Unknown).Str("end", end).
+		Msg("znode changed through the web console")
+	count := fmt.Sprintf("znodes: %d", totals.Changed)
+	if totals.Unknown > 0 {
+		count += fmt.Sprintf(", and up to %d more", totals.Unknown)
+	}
+	if e.Do == "delete" {
+		event.Event{Type: event.SubtreeDeleted, By: q.operator(), Path: e.Path, Detail: count}.Emit(s.o.Events, s.o.Log).
+			Int("changed", totals.Changed).Msg("an operator has deleted znodes of a subtree in the web console")
+	} else {
+		event.Event{Type: event.SubtreeACLSet, By: q.operator(), Path: e.Path, Detail: count}.Emit(s.o.Events, s.o.Log).
+			Int("changed", totals.Changed).Msg("an operator has applied an ACL to a subtree in the web console")
+	}
+}
+
+// editSubtree returns the last line of the response, which has totals even with an error.
+func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *subtreeStream) (last subtreeEvent, _ error) {
+	last.Totals = &treeedit.Totals{}
 	// The session outlives the request, so that the log has exact totals even if the browser is closed.
 	detached := q.WithContext(context.WithoutCancel(q.Context()))
 	options := callerSession{ids: q.caller.IDs, timeLimit: maxSubtreeEditTime + lastBatchTime}
@@ -166,20 +199,37 @@ func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *s
 			return err
 		}
 		edit.OnProgress = stream.onProgress
+		var tally *aclTally
+		if e.Preview && e.acl != nil {
+			tally = newACLTally(e.acl, q.caller.IDs)
+			edit.OnReplacedACL = tally.add
+		}
 		plan, err := edit.Survey(ctx, conn)
-		defer func() { totals = plan.Totals }()
+		last.Totals = &plan.Totals
 		switch {
 		case err != nil:
 			return err
 		case adminapi.Zxid(plan.RootStat.Czxid) != e.Czxid, e.acl != nil && plan.RootStat.Aversion != e.Aversion:
 			return wire.BadVersion
 		case e.Preview:
+			last.Fingerprint = plan.Fingerprint()
+			if tally != nil {
+				last.ACLs = tally.changes()
+			}
 			return nil
+		case e.Scope == treeedit.Unchanged && plan.Fingerprint() != e.Fingerprint:
+			return treeedit.ErrChanged
 		}
 		stream.phase = "changing"
 		return plan.Apply(ctx)
 	})
-	return totals, err
+	return last, err
+}
+
+// canCheckStat reports whether a multi may have checkStat and setACL. That is not so while the server follows Apache ZooKeeper,
+// or before an upgrade from 0.1 is finalized.
+func canCheckStat(tree *responder.TreeStats) bool {
+	return tree == nil || tree.ClusterVersion >= schema.ClusterVersionSubtreeRestore // when in doubt, fail rather than check less
 }
 
 // describeSubtreeEdit tells the walk what the caller may do. That is only a forecast: the server checks every request.
@@ -208,6 +258,8 @@ func (s *consoleService) describeSubtreeEdit(q *commandRequest, e subtreeEdit) (
 	return treeedit.Edit{
 		Root:          e.Path,
 		ACL:           e.acl,
+		Scope:         e.Scope,
+		CanCheckStat:  canCheckStat(tree),
 		MayDeleteRoot: root != nil && root.Permissions&wire.PermDelete != 0,
 		Permits:       permits,
 		Excludes:      isSystemPath,
@@ -234,6 +286,8 @@ func subtreeEnd(err error) string {
 		return "stopped"
 	case errors.Is(err, errSubtreeTime):
 		return "time_limit"
+	case errors.Is(err, treeedit.ErrChanged):
+		return "changed"
 	case errors.Is(err, treeedit.ErrTooLarge):
 		return "too_large"
 	}

@@ -93,6 +93,8 @@ var (
 	TakeoverRequested    = define("takeover_requested_by_operator", info, KindUpgrade, "an operator asked server {server} to take over from Apache ZooKeeper")
 	SubtreeRestored      = define("subtree_restored", info, KindOperator, "an operator restored znodes of a subtree")
 	SubtreeImported      = define("subtree_imported", info, KindOperator, "an operator imported znodes into a subtree")
+	SubtreeDeleted       = define("subtree_deleted", info, KindOperator, "an operator deleted znodes of a subtree in the console")
+	SubtreeACLSet        = define("subtree_acl_set", info, KindOperator, "an operator applied an ACL to a subtree in the console")
 	Reconfigured         = define("reconfigured_by_operator", info, KindOperator, "an operator changed the membership")
 	MembershipRequested  = define("membership_request_applied", info, KindOperator, "an operator's membership command was applied")
 	MemberForcedToLeave  = define("member_forced_to_leave", info, KindOperator, "an operator removed the unreachable server {server}")

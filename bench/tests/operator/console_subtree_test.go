@@ -22,8 +22,8 @@ import (
 
 // subtreeEnd is the last line of the response to a change of a subtree.
 type subtreeEnd struct {
-	Totals      treeedit.Totals
-	End, Reason string
+	Totals                   treeedit.Totals
+	End, Reason, Fingerprint string
 }
 
 // changeSubtree requests a change of the subtree that a client sees at path. fields are further JSON fields.
@@ -125,6 +125,7 @@ func TestConsoleSubtree_SparesSystemZnodesAndReplacedRoots(t *testing.T) {
 	for _, body := range []string{
 		`{"do":"delete","path":"/"}`, `{"do":"delete","path":"/zookeeper/quota/app"}`, `{"path":"/zookeeper",` + acl + `}`,
 		`{"do":"delete","path":"/app/../zookeeper"}`, `{"do":"acl","path":"/app"}`, `{"do":"acl","path":"/app","acl":[]}`, `{"path":"/app"}`, `{`,
+		`{"do":"delete","path":"/app","scope":"unchanged"}`, `{"do":"delete","path":"/app","fingerprint":"00"}`, `{"do":"delete","path":"/app","scope":"all"}`,
 	} {
 		if status, text := p.fetch(t, principal{}, "POST", "/console/subtree", body, jar); status != http.StatusBadRequest {
 			t.Errorf("%s = %d %s, want status 400", body, status, text)

@@ -60,6 +60,12 @@ func TestConsole_TreePage(t *testing.T) {
 		{"exports a subtree before it deletes it", treePage.checkExportBeforeDeletion},
 		{"stops a deletion of 100,000 znodes", treePage.checkStoppedDeletion},
 		{"applies an ACL to a subtree", treePage.checkSubtreeACL},
+		{"asks again after an application has written", treePage.checkOutdatedDeletion},
+		{"asks again after a write during the deletion", treePage.checkWriteDuringDeletion},
+		{"deletes a queue that keeps growing", treePage.checkGrowingQueue},
+		{"warns before it opens private znodes", treePage.checkOpeningACL},
+		{"spares a lock that was taken again", treePage.checkReplacedZnode},
+		{"does not ask alice to log in", treePage.checkRefusalsAfterLogin},
 	} {
 		passed := t.Run(task.name, func(t *testing.T) {
 			p.t = t

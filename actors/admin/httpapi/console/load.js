@@ -3,6 +3,7 @@ import { explain } from './dialog.js';
 import { poller, redraw, shortened } from './dom.js';
 import { Card } from './load_card.js';
 import { Counters } from './load_counters.js';
+import { currentUser, forLogin } from './login.js';
 import { ask, byID, bytes, element, moment, number, Refused, say, send, stored, treeHash, trouble } from './page.js';
 import { parentOf } from './paths.js';
 import { listMembers } from './watches.js';
@@ -128,9 +129,9 @@ function draw() {
   redraw(byID('top-missing'), [...missing], () => [...missing.values()].map((text) => element('p', { class: 'bad' }, text)));
   /** @param {unknown[]} shown */
   const topNote = (shown) => top?.refusal ?? (Boolean(top) && !shown.length && say('noLoad'));
-  clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => c.client === hiddenUsers) && say('hiddenUsersNote')]);
+  clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => c.client === hiddenUsers) && say(forLogin('hiddenUsersNote'))]);
   pathsCard.draw(top?.paths ?? [], (shown) => [
-    topNote(shown), shown.some((p) => p.path === hiddenPaths) && say('hiddenPathsNote'), shown.some((p) => p.subtree) && say('starNote')]);
+    topNote(shown), shown.some((p) => p.path === hiddenPaths) && say(forLogin('hiddenPathsNote')), shown.some((p) => p.subtree) && say('starNote')]);
   failuresCard.draw(failures(), (shown) => [counters.hasAnswer() && !shown.length && say('noFailure'), shown.some((f) => f.isNormal) && say('normalErrors')]);
   namespacesCard.draw(namespaces(), (shown) => [counters.hasAnswer() && say(shown.length ? 'namespacesNote' : 'noLoad')]);
   sizesCard.draw(sizesCard.isExpanded() ? sizes.subtrees : distinctSubtrees(sizes.subtrees),
@@ -145,7 +146,7 @@ const askTop = () => ask('top').catch((e) => {
 
 const loadPolling = poller(pollPause, async (isCurrent) => {
   let failure = '';
-  const [members, latest] = await Promise.all([listMembers(), askTop()]).catch((e) => {
+  const [members, latest] = await Promise.all([listMembers(), askTop(), currentUser()]).catch((e) => {
     failure = explain(e);
     return /** @type {[[], null]} */ ([[], null]);
   });

@@ -21,6 +21,12 @@ export async function currentUser() {
   return user;
 }
 
+/**
+ * forLogin returns the variant of a word that does not ask a user who is logged in to log in. Call currentUser first.
+ * @param {string} word
+ */
+export const forLogin = (word) => (user ? `${word} loggedIn` : word);
+
 /** @param {string | null} name */
 export function setUser(name) {
   const changed = user !== undefined && user !== name;

@@ -2,6 +2,7 @@
 import { explain, openDialog } from './dialog.js';
 import { button, inputByID, setText } from './dom.js';
 import { drawExpiries, loadExpiries } from './expiries.js';
+import { currentUser, forLogin } from './login.js';
 import { ask, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
 import { askOf, kindBadge, listMembers, watchesOf } from './watches.js';
 
@@ -85,7 +86,7 @@ async function load() {
   const mine = ++visit;
   loadExpiries().then(() => drawExpiries(filterText()));
   try {
-    const [dump, listed] = await Promise.all([ask('dump'), listMembers()]);
+    const [dump, listed] = await Promise.all([ask('dump'), listMembers(), currentUser()]);
     const members = await Promise.all(listed.map(clientsOf));
     if (mine !== visit) return;
     missing = members.filter((m) => m.error);
@@ -160,6 +161,7 @@ function draw() {
   const focused = document.activeElement?.id;
   setText(byID('sessions-count'), all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length)));
   byID('sessions-missing').replaceChildren(...missing.map((m) => element('p', { class: 'bad' }, say('notIncluded', m.id, m.error))));
+  setText(byID('sessions-note'), say(forLogin('hiddenUsersNote')));
   byID('sessions-note').hidden = !shown.some((s) => users(s) === hiddenUsers);
   byID('sessions-list').hidden = !shown.length;
   byID('sessions-list').replaceChildren(
@@ -245,8 +247,11 @@ function openEnder(s) {
       // Only its own server knows a local session. Without a login, the caller is its address.
       const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`;
       const { status, text } = await request(`${commands}/end_session?session=${sessionName(s.id)}`, { method: 'POST', headers: { Authorization: 'ip' } });
-      if (status === 403) throw new Refused(status, say('endForbidden'));
       const why = text.startsWith('{') ? JSON.parse(text).error : text;
+      if (status === 403) { // the server gives a reason unless the ACL of / is the cause
+        const cause = why === 'Not authorized' ? say('endForbidden') : `${why}.`;
+        throw new Refused(status, await currentUser() ? cause : `${cause} ${say('logInOnTree')}`);
+      }
       if (why) throw new Refused(status, why);
       await load();
     },

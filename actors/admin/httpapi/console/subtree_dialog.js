@@ -1,4 +1,6 @@
 // The dialog that deletes a subtree, or applies an ACL to one. It counts first, asks, shows the progress, and says what was done.
+// If the subtree has changed since the count, it counts and asks again.
+import { aclChangeParts, aclText } from './acl_changes.js';
 import { explain, showDialog } from './dialog.js';
 import { button, redraw, setText, verbatim } from './dom.js';
 import { definitions, element, number, Refused, say, stored, treeHash } from './page.js';
@@ -17,8 +19,12 @@ class SubtreeDialog {
   /** @type {SubtreeEvent} */
   latest = {}; // the server's events so far, merged
 
+  /** @type {number | undefined} */
+  outdatedCount; // what the user had confirmed when the subtree turned out to have changed
+
+  changedEarlier = 0; // by the runs that have ended for that reason
   isStopWanted = false;
-  isExporting = false; // a deletion must wait, or the export would lack what it deletes
+  isExporting = false; // the edit must wait, or the export would lack what it destroys
   request = new AbortController();
 
   /** @param {SubtreeEdit} edit */
@@ -31,16 +37,25 @@ class SubtreeDialog {
     this.failure = element('p', { id: 'subtree-failure', class: 'bad', role: 'alert' });
     this.name = element('input', { ...verbatim, id: 'subtree-name' });
     this.exportState = element('span', { id: 'subtree-exported', class: 'note', role: 'status' });
-    this.question = element('div', null, ...(this.deletes() ? this.deletionFields() : this.aclFields()));
+    this.outdated = element('p', { id: 'subtree-outdated', class: 'caution', role: 'alert' });
+    this.aclChanges = element('div');
+    this.everything = element('input', { id: 'subtree-everything', type: 'checkbox' });
+    this.inheritance = element('p', { id: 'subtree-inheritance' }, say('inheritsNothing'));
+    this.question = element('div', null,
+      ...(this.deletes() ? [] : this.aclFields()),
+      element('p', { class: 'caution' }, say(`subtree no way back ${edit.do}`), button('exportFirst', () => this.exportFirst(), { id: 'subtree-export' }), this.exportState),
+      element('label', { id: 'subtree-everything-label' }, this.everything, say(`subtree everything ${edit.do}`)),
+      ...(this.deletes() ? this.deletionFields() : []));
     this.confirm = element('button', { id: 'subtree-confirm', class: 'danger' });
     this.stopButton = button('stop', () => this.stop(), { id: 'subtree-stop' });
     this.closeButton = button('cancel', () => this.form.closest('dialog')?.close(), { id: 'subtree-close' });
     this.form = element('form', { id: 'subtree' },
       element('h2', { id: 'dialog-title' }, say(`subtree title ${edit.do}`)),
       element('p', null, stored(edit.path)),
-      this.state, this.bar, this.counts, this.kept, this.question, this.failure,
+      this.outdated, this.state, this.bar, this.counts, this.kept, this.inheritance, this.question, this.failure,
       element('div', { class: 'choice' }, this.closeButton, this.stopButton, this.confirm));
     this.name.addEventListener('input', () => this.draw());
+    this.everything.addEventListener('change', () => this.draw());
     this.form.addEventListener('submit', (event) => {
       event.preventDefault();
       if (this.step === 'asking' && this.isConfirmed() && !this.isExporting) this.run();
@@ -53,16 +68,14 @@ class SubtreeDialog {
 
   deletionFields() {
     return [
-      element('p', { class: 'caution' }, say('subtreeNoWayBack'), button('exportFirst', () => this.exportFirst(), { id: 'subtree-export' }), this.exportState),
       element('label', { for: 'subtree-name' }, say('typeName'), ' ', element('b', null, stored(nameOf(this.edit.path)))),
       this.name,
     ];
   }
 
   aclFields() {
-    const entries = (this.edit.acl ?? []).map((a) => `${a.scheme}:${a.id}:${a.perms}`);
     const notes = this.edit.path === '/' ? [element('p', { class: 'note' }, say('sparesSystem'))] : [];
-    return [element('p', null, say('replacesACLs')), element('pre', { class: 'stored' }, entries.join('\n')), ...notes];
+    return [element('p', null, say('replacesACLs')), element('pre', { class: 'stored' }, aclText(this.edit.acl ?? [])), this.aclChanges, ...notes];
   }
 
   isConfirmed() {
@@ -89,6 +102,7 @@ class SubtreeDialog {
   show() {
     this.draw();
     showDialog(this.form, {
+      wide: !this.deletes(),
       isBusy: () => this.step === 'running',
       onClose: () => (this.step === 'running' ? this.stop() : this.request.abort()),
     });
@@ -97,7 +111,7 @@ class SubtreeDialog {
 
   async preview() {
     this.show();
-    await this.follow(true);
+    await this.follow({ preview: true, scope: 'unchanged' });
     this.step = this.latest.end === 'complete' ? 'asking' : 'ended';
     this.draw();
     if (this.deletes()) this.name.focus();
@@ -106,24 +120,46 @@ class SubtreeDialog {
   async run() {
     const keepPage = (/** @type {Event} */ event) => event.preventDefault(); // leaving the page stops the edit
     addEventListener('beforeunload', keepPage);
+    const { fingerprint, totals: confirmed } = this.latest;
     this.step = 'running';
+    this.outdatedCount = undefined;
     this.latest = {};
     this.failure.textContent = '';
     this.draw();
     this.stopButton.focus();
-    await this.follow(false);
+    await this.follow(this.everything.checked ? { scope: 'everything' } : { scope: 'unchanged', fingerprint });
     removeEventListener('beforeunload', keepPage);
-    this.step = 'ended';
+    if (this.latest.end === 'changed' && this.isStopWanted) this.latest.end = 'stopped';
     const { end, totals } = this.latest;
+    if (end === 'changed') {
+      await this.askAgain(confirmed?.pending ?? 0);
+      return;
+    }
+    this.step = 'ended';
     if (this.deletes() && end === 'complete' && totals && !keptCount(totals)) location.hash = treeHash(parentOf(this.edit.path));
     edits.dispatchEvent(new Event('saved'));
     this.show(); // the browser closes any dialog at the second Escape, but the result must be seen
   }
 
-  /** @param {boolean} preview */
-  async follow(preview) {
+  /**
+   * askAgain begins anew. Neither the typed name nor the export holds for the new state.
+   * @param {number} outdatedCount
+   */
+  askAgain(outdatedCount) {
+    this.outdatedCount = outdatedCount;
+    this.changedEarlier += this.latest.totals?.changed ?? 0;
+    this.step = 'previewing';
+    this.latest = {};
+    this.name.value = '';
+    if (this.exportState.textContent) this.exportState.textContent = say('exportOutdated');
+    edits.dispatchEvent(new Event('saved'));
+    return this.preview();
+  }
+
+  /** @param {Pick<SubtreeEdit, 'preview' | 'scope' | 'fingerprint'>} how */
+  async follow(how) {
     try {
-      for await (const event of editSubtree({ ...this.edit, preview }, this.request.signal)) {
+      for await (const event of editSubtree({ ...this.edit, ...how }, this.request.signal)) {
         this.latest = { ...this.latest, ...event };
         if (event.run && this.isStopWanted) this.stop();
         this.draw();
@@ -131,7 +167,7 @@ class SubtreeDialog {
       if (!this.latest.end) throw new Error(say('gone'));
       if (this.latest.error) this.failure.textContent = explain(new Refused(0, this.latest.error, this.latest.reason));
     } catch (e) {
-      this.latest.end = preview || e instanceof Refused ? 'failed' : 'lost';
+      this.latest.end = how.preview || e instanceof Refused ? 'failed' : 'lost';
       this.failure.textContent = e instanceof Refused ? explain(e) : say('gone');
     }
   }
@@ -143,12 +179,17 @@ class SubtreeDialog {
     if (run) stopSubtreeEdit(run).catch(() => this.request.abort()); // which stops it too, but without the result
   }
 
+  outdatedText() {
+    if (this.outdatedCount === undefined || this.step === 'ended') return '';
+    return [say('subtree changed', number(this.outdatedCount)), ...(this.changedEarlier ? [] : [say(`subtree spared ${this.edit.do}`)]), say('confirmAgain')].join(' ');
+  }
+
   stateText() {
     const { end, phase, totals } = this.latest;
     if (this.step === 'asking') return totals?.pending ? '' : say('subtree nothing');
     if (end === 'complete') return say(totals && keptCount(totals) ? 'subtree partial' : `subtree complete ${this.edit.do}`);
     if (end === 'lost') return say('subtree lost');
-    if (end) return `${say(`subtree ${end}`)} ${totals?.changed || totals?.unknown ? '' : say('nothingChanged')}`;
+    if (end) return `${say(`subtree ${end}`)} ${totals?.changed || totals?.unknown || this.changedEarlier ? '' : say('nothingChanged')}`;
     if (this.isStopWanted) return say('subtree stopping');
     return say(phase === 'changing' ? `subtree running ${this.edit.do}` : 'subtree counting');
   }
@@ -180,13 +221,17 @@ class SubtreeDialog {
 
   draw() {
     const { step } = this;
-    const { end, phase, totals } = this.latest;
+    const { end, phase, totals, acls } = this.latest;
+    setText(this.outdated, this.outdatedText());
     setText(this.state, this.stateText());
+    redraw(this.aclChanges, acls, () => (acls ? aclChangeParts(acls) : []));
+    this.inheritance.hidden = this.deletes() || step !== 'ended' || !(totals?.changed || this.changedEarlier);
     const isAllDone = end === 'complete' && totals && !keptCount(totals);
     this.state.className = step === 'ended' ? (isAllDone ? 'good' : 'warn') : '';
     this.bar.hidden = step !== 'previewing' && step !== 'running';
     if (totals && phase === 'changing') this.bar.value = 1 - totals.pending / totals.found;
     const rows = totals ? this.countRows(totals) : [];
+    if (this.changedEarlier) rows.push([`earlier ${this.edit.do}`, this.changedEarlier]);
     redraw(this.counts, rows, () => (rows.length ? [definitions(rows.map(([word, count]) => [say(`count ${word}`), number(count)]))] : []));
     const final = end ? totals : undefined;
     redraw(this.kept, [final?.kept, final?.listed], () => (final ? this.keptParts(final) : []));
@@ -194,7 +239,7 @@ class SubtreeDialog {
     this.question.hidden = !isAsking;
     this.confirm.hidden = !isAsking;
     this.confirm.disabled = !isAsking || !this.isConfirmed() || this.isExporting;
-    setText(this.confirm, say(`subtree confirm ${this.edit.do}`, number(totals?.pending ?? 0)));
+    setText(this.confirm, say(`subtree confirm ${this.everything.checked ? 'all ' : ''}${this.edit.do}`, number(totals?.pending ?? 0)));
     this.stopButton.hidden = step !== 'running';
     this.closeButton.hidden = step === 'running';
     setText(this.closeButton, say(step === 'ended' ? 'close' : 'cancel'));

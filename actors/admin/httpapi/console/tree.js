@@ -3,7 +3,7 @@
 import { explain, openDialog } from './dialog.js';
 import { inputByID, poller, setText } from './dom.js';
 import { editors, hasUnsavedEdits } from './editor.js';
-import { logIn, logins, logOut } from './login.js';
+import { forLogin, logIn, logins, logOut } from './login.js';
 import { byID, place, Refused, say, treeHash, trouble } from './page.js';
 import { decodeName, isWithin, nameOf, parentOf, typedPath } from './paths.js';
 import { edits, listChildren, readZnode } from './tree_api.js';
@@ -60,6 +60,7 @@ const znodePolling = poller(pollPause, async (isCurrent) => {
   }
   if (!isCurrent()) return false;
   setText(byID('znode-failure'), failure ? explain(failure) : '');
+  setText(byID('may-not'), say(forLogin('mayNot')));
   byID('may-not').hidden = !isDenied(failure);
   byID('watchers-section').hidden = isDenied(failure);
   const isTransient = failure && !(failure instanceof Refused && failure.status >= 400 && failure.status < 500);

@@ -17,10 +17,14 @@ import { nameOf } from './paths.js';
  * @typedef {{path: string, excerpt?: string}} Match
  * @typedef {{searched: number, matches: number, unreadable: number}} Totals
  * @typedef {{match?: Match, totals?: Totals, end?: string, error?: string}} SearchEvent
- * @typedef {{do: 'delete' | 'acl', path: string, czxid: string, acl?: ACLEntry[], aversion?: number, preview?: boolean}} SubtreeEdit
+ * @typedef {{do: 'delete' | 'acl', path: string, czxid: string, acl?: ACLEntry[], aversion?: number, preview?: boolean,
+ *   scope?: 'unchanged' | 'everything', fingerprint?: string}} SubtreeEdit
  * @typedef {{found: number, ephemeral: number, pending: number, changed: number, vanished: number, unknown: number,
  *   kept: Record<string, number> | null, listed?: {path: string, reason: string}[]}} SubtreeTotals
- * @typedef {{run?: string, phase?: string, totals?: SubtreeTotals, end?: string, error?: string, reason?: string}} SubtreeEvent
+ * @typedef {{count: number, example: string}} Sample
+ * @typedef {{replaced: (Sample & {acl: ACLEntry[], widened: boolean})[], unlisted: number, gains: (Sample & ACLEntry)[]}} ACLChanges
+ * @typedef {{run?: string, phase?: string, totals?: SubtreeTotals, end?: string, error?: string, reason?: string,
+ *   fingerprint?: string, acls?: ACLChanges}} SubtreeEvent
  */
 
 const byAddress = { Authorization: 'ip' };
@@ -148,7 +152,10 @@ export const previewACL = (acl) => send('acl_preview', { acl });
 /** edits emits "saved" after each change that the user has made. */
 export const edits = new EventTarget();
 
-/** @param {{do: 'create' | 'set' | 'acl' | 'delete', path: string, data?: string, acl?: ACLEntry[], version?: number}} edit */
+/**
+ * @param {{do: 'create' | 'set' | 'acl' | 'delete', path: string, data?: string, acl?: ACLEntry[], version?: number,
+ *   czxid?: string, aversion?: number}} edit
+ */
 export async function saveEdit(edit) {
   await send('znode', edit);
   edits.dispatchEvent(new Event('saved'));

@@ -39,7 +39,7 @@ export function openRemover({ path, stat }) {
     dangerous: true,
     notes: [say('noWayBack')],
     async act() {
-      await saveEdit({ do: 'delete', path, version: stat.version });
+      await saveEdit({ do: 'delete', path, version: stat.version, czxid: stat.czxid, aversion: stat.aversion });
       location.hash = treeHash(parentOf(path));
     },
     onDone: () => byID('znodes').focus(),
