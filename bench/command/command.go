@@ -40,6 +40,8 @@ directory below --dir, which is removed at the end. The targets are:
   apache        Apache ZooKeeper, from Debian's package or from --classpath
   apache-netty  the same with Netty instead of NIO; not a default. With both, each
                 ratio is against the faster one, which the row's notes name
+  troupe-tls    an ensemble with TLS for its clients and between its servers, to
+  apache-tls    compare with plaintext in one run; not defaults
   ceiling       a no-op baseline that only sends replies of realistic size, and syncs
                 each write to a file on a majority of its servers
   etcd          the etcd in PATH, for get, set, create and mixed; not a default
@@ -172,7 +174,7 @@ func New(credentials CredentialFlags) *cobra.Command {
 	f.bindLastFlags(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newLocks(), newClickHouse(),
-		newLargeValues(), newIdle(), newReport())
+		newLargeValues(), newIdle(), newJavaClient(), newReport())
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return report.Usage(err) })
 	markArgumentErrors(cmd)
 	return cmd

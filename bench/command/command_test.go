@@ -38,6 +38,8 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"now", "unknown command"},
 		{"failover --target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"failover --faults rain --dir " + t.TempDir(), `"rain"`},
+		{"java-client --round-trip 0 --dir " + t.TempDir(), "round-trip"},
+		{"--target troupe-tls --dir " + t.TempDir(), "--servers 3"},
 		{"sweep --servers 0 --dir " + t.TempDir(), "servers"},
 		{"sweep --reads 101 --dir " + t.TempDir(), "reads"},
 		{"sweep --shape 10 --dir " + t.TempDir(), `"10"`},

@@ -92,7 +92,7 @@ func (o *Options) check() error {
 	var wrong report.OptionErrors
 	wrong.CheckRange("servers", o.Servers, 1, runner.MaxServers)
 	wrong.CheckRange("observers", o.Observers, 0, runner.MaxObservers)
-	o.Validate(&wrong, append(slices.Clone(Targets), ApacheNetty, Etcd))
+	o.Validate(&wrong, append(slices.Clone(Targets), ApacheNetty, TroupeTLS, ApacheTLS, Etcd))
 	valueLimit := maxValue
 	if slices.Contains(o.Targets, NoOpBaseline) {
 		valueLimit = maxBaselineValue

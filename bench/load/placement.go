@@ -46,6 +46,8 @@ func (o *Options) checkEnsemble() error {
 	const minQuota = 0.05 // the kernel's least quota is a millisecond
 	isValidQuota := o.CPUQuota >= minQuota && o.CPUQuota <= float64(runtime.NumCPU())
 	switch {
+	case o.Servers < 2 && (slices.Contains(o.Targets, TroupeTLS) || slices.Contains(o.Targets, ApacheTLS)):
+		return fmt.Errorf("the targets %s and %s are ensembles: use --servers 3", TroupeTLS, ApacheTLS)
 	case o.Observers == 0 && o.QuorumRSABits == 0 && o.CPUQuota == 0:
 		return nil
 	case !o.startsOnlyZabServers():

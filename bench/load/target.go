@@ -28,6 +28,8 @@ const (
 	Troupe         = string(servers.Troupe)
 	Apache         = string(servers.Apache)
 	ApacheNetty    = runner.ApacheNetty
+	TroupeTLS      = Troupe + runner.TLSSuffix
+	ApacheTLS      = Apache + runner.TLSSuffix
 	NoOpBaseline   = "ceiling"
 	Etcd           = "etcd"
 	ExternalTarget = "connected"
@@ -70,16 +72,17 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	case Etcd:
 		return startEtcd(ctx, dir, o)
 	}
-	t, spec := &target{name: name}, o.serverSpec(name, dir)
-	if o.TLS {
+	system, isTLSTarget := strings.CutSuffix(name, runner.TLSSuffix)
+	t, spec := &target{name: name}, o.serverSpec(system, dir)
+	if o.TLS || isTLSTarget {
 		settings, err := enableTLS(&spec)
 		if err != nil {
 			return nil, err
 		}
 		t.client.TLS = client.SameTLS(settings)
 	}
-	if o.QuorumRSABits > 0 {
-		if err := enableQuorumTLS(&spec, o.QuorumRSABits); err != nil {
+	if o.QuorumRSABits > 0 || isTLSTarget {
+		if err := enableQuorumTLS(&spec, cmp.Or(o.QuorumRSABits, DefaultRSABits)); err != nil {
 			return nil, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"troupe/bench/report"
@@ -31,12 +32,15 @@ const MaxRounds = 1000
 // ApacheNetty is the target that runs Apache ZooKeeper with Netty. The target "apache" has ZooKeeper's default, NIO.
 const ApacheNetty = "apache-netty"
 
+// TLSSuffix ends the name of a target that uses TLS for its clients and between its servers, such as "troupe-tls".
+const TLSSuffix = "-tls"
+
 // ZabTargets are Troupe, and ZooKeeper in both forms.
 var ZabTargets = []string{string(servers.Troupe), string(servers.Apache), ApacheNetty}
 
 // IsZooKeeper reports whether a target is Apache ZooKeeper.
 func IsZooKeeper(target string) bool {
-	return target == string(servers.Apache) || target == ApacheNetty
+	return strings.TrimSuffix(target, TLSSuffix) == string(servers.Apache) || target == ApacheNetty
 }
 
 // Options are the options that all benchmarks have.

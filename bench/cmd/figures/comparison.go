@@ -111,6 +111,7 @@ type costComparison struct {
 	ours, theirs string
 	against      string // ZooKeeper's transport, or "" if it was not measured
 	outcome      outcome
+	overlap      []report.Spread // both spreads, if only their overlap makes the outcome a tie
 }
 
 func (c costs) compare(clientTLS bool) costComparison {
@@ -127,8 +128,11 @@ func (c costs) compare(clientTLS bool) costComparison {
 	found.theirs = report.FormatNumber(theirs.Median)
 	found.against = transport(best, clientTLS)
 	switch {
-	case isClose(ours.Median / theirs.Median), ours.Overlaps(theirs):
+	case isClose(ours.Median / theirs.Median):
 		found.outcome = tie
+	case ours.Overlaps(theirs):
+		found.outcome = tie
+		found.overlap = []report.Spread{ours, theirs}
 	case ours.Median > theirs.Median:
 		found.outcome = loss
 	default:

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/load"
 	"troupe/bench/report"
 )
 
@@ -57,9 +58,36 @@ func TestGenerate_KeepsOnlyTheMethodWithoutResults(t *testing.T) {
 	}
 }
 
+func TestSplitByTLS_GivesEachTableItsTargets(t *testing.T) {
+	var row load.WorkloadResults
+	for i, name := range []string{load.Troupe, load.Apache, load.ApacheNetty, load.TroupeTLS, load.ApacheTLS} {
+		row.Targets = append(row.Targets, load.TargetSamples{Target: name})
+		row.Targets[i].Add(load.Sample{OpsPerSecond: float64(100 * (i + 1))})
+	}
+	text, err := json.Marshal(load.Report{Rows: []load.WorkloadResults{row}})
+	require.NoError(t, err)
+	plaintext, withTLS, err := splitByTLS(text)
+	require.NoError(t, err)
+	for _, c := range []struct {
+		file           []byte
+		heading, rates string
+	}{
+		{file: plaintext, heading: "| plaintext |", rates: "| 100 / 300 |"},
+		{file: withTLS, heading: "| TLS for clients and between servers |", rates: "| 400 / 500 |"},
+	} {
+		r, err := report.ReadJSON[load.Report](bytes.NewReader(c.file))
+		require.NoError(t, err)
+		var b report.Document
+		writeThroughput(&b, r)
+		if table := b.Markdown(); !strings.Contains(table, c.heading) || !strings.Contains(table, c.rates) {
+			t.Errorf("got this table, want %q and %q in it:\n%s", c.heading, c.rates, table)
+		}
+	}
+}
+
 func TestSummary_NamesTheReleaseAndTheRunsOfEachPart(t *testing.T) {
 	mixed := results(t.TempDir())
-	for _, name := range headlinePartNames() {
+	for _, name := range []string{"throughput", "latency", "failover", "footprint"} {
 		r, err := read[map[string]any](published, name)
 		require.NoError(t, err)
 		release := "1.0.0"

@@ -22,6 +22,7 @@ import (
 	"syscall"
 
 	"troupe/bench/report"
+	"troupe/bench/runner"
 	"troupe/bench/servers/servertest"
 )
 
@@ -39,6 +40,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: figures [flags] [all | readme | PART...]")
 		flag.PrintDefaults()
 		for _, p := range parts {
+			if by := p.measuredBy(); by.name != p.name {
+				fmt.Fprintf(os.Stderr, "%-15s is measured with %s\n", p.name, by.name)
+				continue
+			}
 			fmt.Fprintf(os.Stderr, "%-15s about %d min  %s\n", p.name, p.minutes, commandLine(p.arguments(options{})))
 		}
 	}
@@ -104,7 +109,15 @@ func (o options) measure(ctx context.Context, p part, work string) error {
 		return errors.Join(errors.New("the results name no command"), err)
 	}
 	withoutLocalPaths := fmt.Appendf(nil, "%q", commandLine(args))
-	return writeFile(o.results().file(p.name), bytes.Replace(text, header.Command, withoutLocalPaths, 1))
+	text = bytes.Replace(text, header.Command, withoutLocalPaths, 1)
+	if !p.alsoTLS {
+		return writeFile(o.results().file(p.name), text)
+	}
+	plaintext, withTLS, err := splitByTLS(text)
+	if err != nil {
+		return err
+	}
+	return errors.Join(writeFile(o.results().file(p.name), plaintext), writeFile(o.results().file(p.name+runner.TLSSuffix), withTLS))
 }
 
 func commandLine(args []string) string { return "troupe " + report.ShellCommand(args...) }

@@ -27,6 +27,11 @@ type results string
 
 func (r results) file(part string) string { return filepath.Join(string(r), part+".json") }
 
+func (r results) has(p part) bool {
+	_, err := os.Stat(r.file(p.name))
+	return !errors.Is(err, fs.ErrNotExist) // reading the file reports any other error
+}
+
 func read[Report any](all results, part string) (*Report, error) {
 	text, err := os.ReadFile(all.file(part))
 	if err != nil {
@@ -79,7 +84,7 @@ func (p part) replaceIn(page []byte, all results) ([]byte, error) {
 	}
 	var b report.Document
 	if err := p.write(&b, all, p.name); errors.Is(err, fs.ErrNotExist) {
-		b.Paragraphf("No result is published. The command is `%s`.", commandLine(p.arguments(options{})))
+		b.Paragraphf("No result is published. The command is `%s`.", commandLine(p.measuredBy().arguments(options{})))
 	} else if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,9 @@ var headlines = []struct {
 	{[]string{"throughput, Troupe ÷ ZooKeeper", "a lone client", "50 concurrent clients", "10 pipelined clients"}, []part{
 		{name: "throughput", write: from(summarizeThroughput)},
 	}},
+	{[]string{"Java client on followers, Troupe ÷ ZooKeeper", "one writer", "two writers", "a lock"}, []part{
+		{name: "java-client", write: from(summarizeJavaClient)},
+	}},
 	{[]string{"lower is better", "Troupe", "ZooKeeper", "for Troupe"}, []part{
 		{name: "latency", write: from(summarizeLatency)},
 		{name: "failover", write: from(summarizeFailover)},
@@ -42,6 +45,9 @@ func writeSummary(b *report.Document, all results, _ string) error {
 	partsOf := make(map[string][]string) // by release
 	choice := "Each of ZooKeeper's figures is from the better of its transports, NIO and Netty."
 	for _, table := range headlines {
+		if !slices.ContainsFunc(table.parts, all.has) {
+			continue
+		}
 		b.Header(table.headings...)
 		for _, p := range table.parts {
 			header, err := read[report.Header](all, p.name)
@@ -74,9 +80,17 @@ func writeSummary(b *report.Document, all results, _ string) error {
 		}
 	}
 	method, err := describeMethod(all)
-	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s%s",
-		strings.Join(releases, " or "), strings.Join(sources, ";"), choice, method)
+	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s %s%s %s",
+		strings.Join(releases, " or "), strings.Join(sources, ";"), describeClient(all), choice, method,
+		"A tie is a difference of less than a tenth, or one that chance can explain: the ranges of the runs overlap.")
 	return err
+}
+
+func describeClient(all results) string {
+	if all.has(part{name: "java-client"}) {
+		return "Unless a table names the Java client, both systems are measured with Troupe's Go client."
+	}
+	return "Both systems are measured with Troupe's Go client."
 }
 
 // describeMethod says how long the runs were. It reads the results, because the parts may have changed since.
@@ -98,7 +112,7 @@ func describeMethod(all results) (text string, _ error) {
 
 // lacksNetty reports whether ZooKeeper has run only with NIO.
 func lacksNetty(h report.Header) bool {
-	return !strings.Contains(h.Command, load.ApacheNetty) && !strings.Contains(h.Command, withTLS)
+	return !strings.Contains(h.Command, load.ApacheNetty)
 }
 
 // summarizeThroughput writes a row for reads and one for writes, with a cell for each of load.ConcurrencyLevels.
@@ -112,6 +126,10 @@ func summarizeThroughput(b *report.Document, r *load.Report) {
 }
 
 func summarizeCost(b *report.Document, name string, c costComparison) {
+	if c.overlap != nil { // the medians alone would look like a win or a loss
+		b.Row(name, c.overlap[0].String(), c.overlap[1].String(), string(c.outcome)+": the runs overlap")
+		return
+	}
 	b.Row(name, c.ours, c.theirs, string(c.outcome))
 }
 

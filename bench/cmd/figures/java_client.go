@@ -1,0 +1,31 @@
+package main
+
+import (
+	"troupe/bench/javaclient"
+	"troupe/bench/report"
+)
+
+func writeJavaClient(b *report.Document, r *javaclient.Report) {
+	b.Header("between the servers", "Java clients", "ops/s", "ratio")
+	var transports []string
+	for _, network := range r.Networks {
+		for _, row := range network.Rows {
+			c := compareRates(row, r.Settings)
+			transports = append(transports, c.against)
+			b.Row(network.String(), string(row.Workload), pair(c.targets, rate), c.cell())
+		}
+	}
+	b.EmptyLine()
+	b.Paragraph(describeTransports(transports) + describeSource(r.Header, timedRuns(r.Settings)))
+}
+
+// summarizeJavaClient writes a row for each network, with a cell for each of javaclient.Workloads.
+func summarizeJavaClient(b *report.Document, r *javaclient.Report) {
+	for _, network := range r.Networks {
+		cells := []string{network.String() + " between the servers"}
+		for _, row := range network.Rows {
+			cells = append(cells, compareRates(row, r.Settings).headline())
+		}
+		b.Row(cells...)
+	}
+}
