@@ -67,8 +67,8 @@ func (r *root) Receive(c actor.Context) {
 	case *replica.ServingReadOnly:
 		r.serving, r.readOnly = &replica.Serving{Tree: m.Tree, Role: m.Role}, true
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Service: connection.ServeReadOnly})
-	case *role.PauseClients:
-		c.Send(r.gatewayPID, &gateway.PauseWrites{RolePID: m.Role, Reply: &role.ClientsPaused{}})
+	case *role.TurnAwayClients:
+		c.Send(r.gatewayPID, &gateway.TurnAway{})
 	case *replica.Suspended:
 		r.serving = nil
 		c.Send(r.gatewayPID, &gateway.LeaderLost{})

@@ -8,7 +8,6 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/cluster/sessions"
-	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -28,7 +27,6 @@ type conn struct {
 	unread         []connection.Frame       // received requests that will be handled as one batch
 	roleID         int                      // the role (leader or follower) that handles the connection's requests
 	sessionHandler *sessions.Clients        // the session handler of the server's current leader or follower role
-	sent           uint64                   // number of requests sent to the leader; used only by planted bugs
 	answeredAt     time.Duration            // for the checker: when the client was last sent anything
 	closed         bool
 	readOnly       bool // the server was in read-only mode when the client connected
@@ -99,13 +97,12 @@ func (c *conn) onConnectRequest(q *wire.ConnectRequest) {
 	n.w.o.PlantedBug.alterConnectRequest(q)
 	n.conns = append(n.conns, c)
 	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.serviceLevel() == connection.ServeReadOnly
-	c.SetLeader(n.leaderInfo())
 	c.performEffects(c.Connect(q, n.serviceLevel(), c.clock(), nil))
 }
 
 // onRequest handles a request. Requests that arrive at about the same time are handled as a batch.
 func (c *conn) onRequest(f connection.Frame) {
-	if c.State() == connection.Serving {
+	if c.IsServing() {
 		c.node.w.locals.onHeard(c)
 		if c.node.leader != nil {
 			c.node.w.history.onClientHeard(c.session, c.node)
@@ -154,8 +151,8 @@ func (c *conn) performEffects(effects []connection.Effect) {
 		case *responder.Requests:
 			n.responder.HandleRequests(f)
 			n.deliver()
-		case connection.CountAnswered:
-			n.handleSessionMessage(&responder.CountAnswered{Conn: c.connID})
+		case connection.CatchUp:
+			c.catchUp(f)
 		case *sessions.Touch:
 			n.touch(c.sessionHandler, f)
 		case *sessions.Admit:
@@ -183,6 +180,16 @@ func (c *conn) performEffects(effects []connection.Effect) {
 	}
 }
 
+func (c *conn) catchUp(f connection.CatchUp) {
+	n, m := c.node, &responder.CatchUp{Conn: c.connID, Round: f.Round}
+	switch {
+	case !f.WithLeader:
+		n.handleSessionMessage(m)
+	case c.roleID == n.roleID:
+		n.sendToLeader(c.sessionHandler.Sync(m))
+	}
+}
+
 // fromResponder delivers a message from the tree's request processor to the connection, after a simulated delay between
 // actors.
 func (c *conn) fromResponder(m any) {
@@ -205,7 +212,7 @@ func (c *conn) fromResponder(m any) {
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
-			c.OnReplies(m.Replies)
+			c.OnWritesAnswered(m.AnsweredWrites)
 			c.performEffects(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
 			c.performEffects(c.DryRunPassed(nil))
@@ -215,8 +222,8 @@ func (c *conn) fromResponder(m any) {
 			c.performEffects(c.OnSessionRefused(nil))
 		case *responder.Redirect:
 			c.performEffects(c.OnRedirectToOtherServer(nil))
-		case *responder.AnsweredCount:
-			c.performEffects(c.OnAnsweredRequestCount(m.Answered, nil))
+		case *responder.CaughtUp:
+			c.performEffects(c.node.w.o.PlantedBug.alterResubmission(c.OnCaughtUp(m.Round, c.clock(), nil)))
 		}
 	})
 }
@@ -227,28 +234,20 @@ func (c *conn) leaderLost() {
 	if c.node.isStuck(gatewayPart, c.leaderLost) {
 		return
 	}
-	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.LeaderLost(nil)) })
+	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.LeaderLost(c.clock(), nil)) })
 }
 
 func (c *conn) leaderFound(term int) {
 	if c.node.isStuck(gatewayPart, func() { c.leaderFound(term) }) {
 		return
 	}
-	leader := c.node.leaderInfo()
 	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
 		c.roleID = term
 		if term == c.node.roleID {
 			c.sessionHandler = c.node.clients
 		}
-		c.SetLeader(leader)
 		c.performEffects(c.LeaderFound(nil))
 	})
-}
-
-// leaderInfo describes the server's leader to its connections. Earlier releases do not resubmit writes.
-func (n *node) leaderInfo() sessions.LeaderInfo {
-	follows := n.follower != nil && zab.PausesWrites(n.maxVersion)
-	return sessions.LeaderInfo{ID: n.leaderID, SkipsPause: follows && !zab.PausesWrites(n.maxVersionOf(n.leaderID))}
 }
 
 // close ends the connection from the server's side.

@@ -200,13 +200,8 @@ func (n *node) perform(f zab.Effect) {
 	}
 }
 
-// pauseClients makes the connections hold their writes, and tells the leader or follower once they do.
+// pauseClients confirms the pause before a step-down. Only the connections of earlier releases hold their writes for it.
 func (n *node) pauseClients() {
-	for _, c := range n.conns {
-		if n.serving && !c.readOnly {
-			c.schedule(&c.fromServer, n.w.randUpTo(maxActorDelay), c.PauseWrites)
-		}
-	}
 	term := n.roleID
 	n.after(2*maxActorDelay, func() {
 		if n.roleID == term {

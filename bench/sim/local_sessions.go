@@ -16,8 +16,8 @@ import (
 
 // connLimits returns the server's settings for connections.
 func (n *node) connLimits() *connection.Limits {
-	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.localSessions != nil,
-		UpgradeSessions: n.upgradingEnabled}
+	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: n.w.params.syncTimeout, PeerTimeout: n.w.params.peerTimeout,
+		LocalSessions: n.localSessions != nil, UpgradeSessions: n.upgradingEnabled}
 }
 
 // startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The

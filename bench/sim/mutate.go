@@ -238,19 +238,13 @@ func (m PlantedBug) onSessionAnswer(n *node, a sessions.Answer) {
 	}
 }
 
-// alterConnEffect lets a planted bug observe or alter each effect of a connection before it is performed. For the bug
-// IgnoreUnansweredWrites, it counts the connection's requests to the leader.
+// alterConnEffect lets a planted bug observe or alter each effect of a connection before it is performed.
 func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
-		c.sent++
 		if z, again := c.node.earlierSyncReplies[f]; again && m == ReuseStaleSyncReply {
 			c.node.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})
 		}
-	case *responder.DryRun:
-		c.sent++
-	case *sessions.Submit:
-		c.sent += uint64(len(f.Requests))
 	case *responder.Requests:
 		for i := range f.Items {
 			if m == ReadOvertakesWrite {
@@ -286,16 +280,11 @@ func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
 
 // alterDelivery lets a planted bug alter a message from the tree's request processor to a connection.
 func (m PlantedBug) alterDelivery(c *conn, what any) {
-	switch w := what.(type) {
-	case *responder.Deliver:
+	if w, ok := what.(*responder.Deliver); ok {
 		if m == WatchEventAfterReply {
 			w.Replies = eventsLast(w.Replies)
 		}
 		w.Replies = m.alterEvents(c.node, w.Replies)
-	case *responder.AnsweredCount:
-		if m == IgnoreUnansweredWrites { // planted bug: after a leader change, claim that all the connection's requests were answered
-			w.Answered = c.sent
-		}
 	}
 }
 

@@ -37,6 +37,7 @@ func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
 		return false
 	}
 	local.MarkGlobal(c.createdBeforeHandover)
+	local.noteRoleChange()
 	local.resume(now)
 	c.localSessions = local
 	c.awaitsLocalSessions = false

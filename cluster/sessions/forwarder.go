@@ -48,9 +48,9 @@ type (
 
 // LeaderInfo describes the leader to which a server's connections submit their writes.
 type LeaderInfo struct {
-	ID wire.ServerID
-	// SkipsPause is set if the leader runs a release that steps down without pausing writes first: see zab.PausesWrites.
-	SkipsPause bool
+	// IsZooKeeper is set during a live migration. After the loss of an Apache ZooKeeper leader, a server cannot tell which
+	// of the committed transactions were its clients' writes.
+	IsZooKeeper bool
 }
 
 // Answer is what a server must do for its clients in response to a session request.

@@ -16,12 +16,14 @@ import (
 // the session by inserting a CreateSession with the same id before it.
 //
 // Local sessions survive leader changes, and end when the server stops. The leader may fail before an upgrade commits.
-// So the server remembers an upgrading session until the commit, at most for its timeout, and makes it local again if
-// the client reconnects and the upgrade turns out to be lost.
+// So the server remembers an upgrading session until the commit or its expiry, and makes it local again if
+// the upgrade turns out to be lost: when the connection resubmits its writes, or when the client reconnects.
 type Local struct {
 	*LocalTable
 	// Invariant: a session is either local or being upgraded to a global one, never both.
 	upgrading map[wire.SessionID]schema.Session // sessions whose upgrade is not committed yet; table tracks them too
+	// interrupted has the upgrades that an earlier role has begun.
+	interrupted map[wire.SessionID]bool
 }
 
 // NewLocal returns an empty set of local sessions. tick is the interval between calls of Tick, and wall is the present
@@ -31,9 +33,14 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 	top := topByte(self)
 	// Global sessions of this server, and local sessions of other servers, can start in the same millisecond. To keep
 	// their ids distinct, a local session id also has a marker bit, and 7 more bits of the server id.
-	a.table.next[top] = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | 1<<15 | uint64(self)>>8&0x7f<<8)
-	return &Local{a, make(map[wire.SessionID]schema.Session)}
+	a.table.next[top] = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | localMarker | uint64(self)>>8&0x7f<<8)
+	return &Local{LocalTable: a, upgrading: make(map[wire.SessionID]schema.Session), interrupted: make(map[wire.SessionID]bool)}
 }
+
+const localMarker = 1 << 15
+
+// MayBeLocal reports whether a session may have been created as a local one, on any server.
+func MayBeLocal(id wire.SessionID) bool { return id&localMarker != 0 }
 
 // Admit attaches a connection to a local session, creating one if the client asks for a new session and new sessions
 // are to be local. It returns nil if the request must go to the leader.
@@ -58,7 +65,7 @@ func (l *Local) Len() int { return len(l.known) }
 // leader.
 func (l *Local) Touch(id wire.SessionID, now time.Duration) bool {
 	_, known := l.known[id]
-	return known && l.table.tracker.Touch(id, now)
+	return l.table.tracker.Touch(id, now) && known
 }
 
 // Tick advances the clock and returns the expired local sessions.
@@ -77,6 +84,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 	passed := requests[:0]
 	for i := range requests {
 		d := &requests[i]
+		l.revertLostUpgrade(d)
 		s, known := l.known[d.Session]
 		local := d.Flags&schema.FlagLocalSession != 0
 		switch {
@@ -91,6 +99,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 			} else {
 				delete(l.known, d.Session)
 				l.upgrading[d.Session] = s
+				delete(l.interrupted, d.Session)
 			}
 			create := NewInternalRecord(d.Session, d.SessionGeneration, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
 			return append(append(slices.Clip(passed), create), rest...)
@@ -104,6 +113,27 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 		}
 	}
 	return passed
+}
+
+// noteRoleChange is called when a new role takes the sessions over.
+func (l *Local) noteRoleChange() {
+	clear(l.interrupted)
+	for id := range l.upgrading {
+		l.interrupted[id] = true
+	}
+}
+
+// revertLostUpgrade makes a session local again if its connection writes although the upgrade under an earlier role has not
+// been committed. The connection has caught up with the leader by then, so that upgrade is lost, and is being resubmitted.
+func (l *Local) revertLostUpgrade(d *schema.Record) {
+	if !l.interrupted[d.Session] || d.SessionGeneration != l.table.generations[d.Session] {
+		return
+	}
+	delete(l.interrupted, d.Session)
+	if s, upgrading := l.upgrading[d.Session]; upgrading {
+		delete(l.upgrading, d.Session)
+		l.known[d.Session] = s
+	}
 }
 
 // OnCommitted marks as global the local sessions whose upgrade these records commit. From then on, only the leader

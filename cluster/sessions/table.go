@@ -3,7 +3,8 @@
 //
 // Each time a client connects to its session, the connection gets a generation: a fencing token made of an epoch and a
 // counter. Only writes from the connection with the highest generation are proposed. So a write that was in flight when
-// the client moved to another server cannot be ordered after what the client has sent there.
+// the client moved to another server cannot be ordered after what the client has sent there. Across leaders, a record
+// in the log keeps that order: see schema.NewSessionClaim.
 //
 // The main types, driven by actors and by the simulator, are:
 //

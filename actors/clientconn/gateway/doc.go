@@ -3,7 +3,7 @@
 // failure in one ends its own connection, and no other.
 //
 //	listener --connAccepted--> gateway --spawns--> session
-//	server   --Serve, PauseWrites, LeaderLost, StopServing--> gateway
+//	server   --Serve, LeaderLost, TurnAway, StopServing--> gateway
 //
 // The port is open from the start. While the server does not serve, it answers four-letter words,
 // and closes the connections of clients. When the replica ends or is rebuilt, all connections are

@@ -38,14 +38,10 @@ type fixture struct {
 	log      logtest.Buffer
 
 	// Written by the actors.
-	sessions       map[watch.ConnID]*actor.PID
-	identities     []wire.ID // of the latest session
-	writes, pauses int
-	listenerErr    error
+	sessions    map[watch.ConnID]*actor.PID
+	identities  []wire.ID // of the latest session
+	listenerErr error
 }
-
-// paused is the reply to PauseWrites.
-type paused struct{}
 
 func withFixture(t *testing.T, test func(*fixture)) {
 	protoactor.PoolIdleWorkers(false) // no goroutine may enter or outlive the bubble
@@ -78,12 +74,8 @@ func (f *fixture) answer(c actor.Context) {
 	case *sessions.Admit:
 		f.identities = m.Auth
 		c.Send(f.sessions[watch.ConnID(m.Conn)], &responder.Attached{Session: 7})
-	case *responder.CountAnswered:
-		c.Send(f.sessions[m.Conn], &responder.AnsweredCount{})
-	case *sessions.Submit:
-		f.writes++
-	case paused:
-		f.pauses++
+	case *responder.CatchUp:
+		c.Send(f.sessions[m.Conn], &responder.CaughtUp{Round: m.Round})
 	case func(*actor.RootContext):
 		m(c.ActorSystem().Root)
 	}

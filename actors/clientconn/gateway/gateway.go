@@ -43,19 +43,6 @@ const (
 	reasonPanic             disconnects.Reason = "connection closed: the server failed while it processed this client's request"
 )
 
-// leaderWaitPeerTimeouts is how long clients wait for a new leader, in multiples of peerTimeout. An election takes at
-// most one peerTimeout, since it ignores servers that are silent for that long.
-const leaderWaitPeerTimeouts = 2
-
-// leaderWaitSpread returns the period over which a leaderless server staggers the disconnection of its clients. In
-// read-only mode it is 0, so that read-only clients can reconnect at once.
-func leaderWaitSpread(cfg *config.Config) time.Duration {
-	if cfg.ReadOnlyMode {
-		return 0
-	}
-	return 3 * leaderWaitPeerTimeouts * cfg.PeerTimeout
-}
-
 // errStopping closes connections at shutdown. It is not logged per connection.
 var errStopping = errors.New("the server is shutting down")
 
@@ -68,13 +55,10 @@ type (
 		Service          connection.ServiceLevel
 		Leader           sessions.LeaderInfo
 	}
-	// PauseWrites makes all connections hold new writes until the next LeaderLost. Once they do, Reply is sent to RolePID.
-	PauseWrites struct {
-		RolePID *actor.PID
-		Reply   any
-	}
 	// LeaderLost reports that there is no leader. Connections stay open and wait for the next one.
 	LeaderLost struct{}
+	// TurnAway closes the connections that wait for a leader, because this server will not serve them soon.
+	TurnAway struct{}
 	// StopServing closes all connections because the tree has stopped. ShuttingDown is set if the server is shutting down.
 	StopServing struct{ ShuttingDown bool }
 	// Ping is the liveness probe. While serving, the tree actor answers it, so that a hung tree is detected.
@@ -126,7 +110,6 @@ type Gateway struct {
 	next      watch.ConnID
 	overflow  overflowQueue
 	sessions  map[string]*client // connections by the id of their actor's PID
-	pause     *writePause        // nil unless writes are paused
 }
 
 // New returns the actor.
@@ -139,7 +122,7 @@ func New(o Options) *Gateway {
 		silent: silentConns{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
 	g.settings = &session.Settings{
 		Limits: connection.Limits{
-			MaxLeaderWait: leaderWaitPeerTimeouts * cfg.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(cfg),
+			MaxLeaderWait: time.Duration(cfg.SyncLimit) * cfg.TickTime, PeerTimeout: cfg.PeerTimeout,
 			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
 			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
@@ -177,19 +160,19 @@ func (g *Gateway) Receive(c actor.Context) {
 			}
 		}
 		c.Send(m.RolePID, &sessions.ConnectionsRouted{})
-	case *PauseWrites:
-		g.onPauseWrites(c, m)
-	case *session.WritesPaused:
-		g.confirmPause(c, m.PID)
+	case *TurnAway:
+		for _, s := range g.sessions {
+			c.Send(s.pid, &session.TurnAway{})
+		}
 	case *LeaderLost:
 		g.o.Metrics.Expiries.LeaderLost()
-		g.serve, g.pause = nil, nil
+		g.serve = nil
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.LeaderLost{})
 		}
 	case *StopServing:
 		g.o.Metrics.Expiries.LeaderLost()
-		g.serve, g.pause = nil, nil
+		g.serve = nil
 		why := error(disconnects.NewError(reasonReloading))
 		if m.ShuttingDown {
 			why = errStopping
@@ -205,10 +188,8 @@ func (g *Gateway) Receive(c actor.Context) {
 		}
 	case *session.Ended:
 		g.removeConn(m.PID)
-		g.confirmPause(c, m.PID)
 	case *supervise.ChildFailed:
 		g.onFailed(c, m)
-		g.confirmPause(c, m.Child)
 	case *listenerFailed:
 		g.o.OnListenerError(m.err)
 	case *actor.Started:
@@ -284,7 +265,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), acceptedAt: time.Now(), gateway: g,
 		stats: g.o.Metrics.AddConnection(uint64(g.next), remote)}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
-		RemoteIP: wire.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
+		RemoteIP: wire.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil && !g.o.Connections.refusing.Load() && g.admits(m.conn) {
 		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"errors"
-	"net"
 	"strings"
 	"syscall"
 	"testing"
@@ -61,32 +60,16 @@ func TestServing_PanicClosesOnlyItsOwnConnection(t *testing.T) {
 	})
 }
 
-func TestServing_PauseIsConfirmedOnceAndHoldsWritesForTheNextLeader(t *testing.T) {
-	for _, established := range []int{0, 2} {
-		withFixture(t, func(f *fixture) {
-			var conns []net.Conn
-			for range established {
-				conns = append(conns, f.connect(1))
-			}
-			pause := &PauseWrites{RolePID: f.serve.RolePID, Reply: paused{}}
-			f.tell(pause)
-			require.NoError(f, f.connect(1).Close())
-			var e wire.Encoder
-			e.RequestFrame(1, &wire.Delete{Path: "/a"})
-			for _, c := range append(conns, f.connect(1)) {
-				_, err := c.Write(e.Bytes())
-				require.NoError(f, err)
-			}
-			if synctest.Wait(); f.pauses != 1 || f.writes != 0 {
-				f.Errorf("the old leader gets %d confirmations and %d writes, want 1 and 0", f.pauses, f.writes)
-			}
-			f.tell(&LeaderLost{})
-			f.tell(pause) // a late one pauses nothing
-			if f.tell(f.serve); f.pauses != 2 || f.writes != established+1 {
-				f.Errorf("got %d confirmations and %d writes, want 2 and %d", f.pauses, f.writes, established+1)
-			}
-		})
-	}
+func TestServing_TurnsAwayOnlyClientsThatWaitForALeader(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		established := f.connect(1)
+		f.tell(&TurnAway{})
+		f.expect("open", established)
+		f.tell(&LeaderLost{})
+		f.expect("open", established)
+		f.tell(&TurnAway{})
+		f.expect("closed", established)
+	})
 }
 
 func TestServing_StallRefusesNewClientsAndClosesSessionsAtRisk(t *testing.T) {

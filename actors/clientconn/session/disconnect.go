@@ -173,8 +173,6 @@ func (s *Session) stop(c actor.Context, why error) {
 // connection's requests, or when the leader is lost.
 func (s *Session) receiveLeaving(c actor.Context) {
 	switch c.Message().(type) {
-	case *PauseWrites:
-		c.Send(s.o.Gateway, &WritesPaused{c.Self()})
 	case *tree.Drained, *LeaderLost, *Close:
 		c.Stop(c.Self())
 	case *actor.Stopping:

@@ -151,7 +151,12 @@ func (f *fixture) connect() { f.connectWith(wire.ConnectRequest{Timeout: 4000}) 
 func (f *fixture) connectWith(q wire.ConnectRequest) {
 	f.send(connectFrame(q))
 	f.tell(&responder.ConnectResult{}, &responder.Attached{Session: 7, Generation: 1})
-	f.expectMessages("tree Connect, role Admit")
+	if q.Session == 0 {
+		f.expectMessages("tree Connect, role Admit")
+	} else {
+		f.expectMessages("tree Connect, role Admit, role Sync")
+		f.tell(&responder.Deliver{AnsweredSyncs: 1})
+	}
 	output, _ := f.read()
 	if r, err := wire.DecodeConnectResponse(readFrame(f.T, bytes.NewReader(output))); err != nil || r.Session != 7 {
 		f.Fatalf("the connect response is %+v, %v; want session 7", r, err)

@@ -162,14 +162,18 @@ func TestFlow_OnlyARequestWithoutAnEarlierWriteMayOvertakeWrites(t *testing.T) {
 	}
 }
 
-func TestFlow_WritesOfANewConnectionWaitDuringALeadershipTransfer(t *testing.T) {
+func TestFlow_WritesKeepTheirCapacityUntilTheyAreResubmittedAndAnswered(t *testing.T) {
 	withFixture(t, func(f *fixture) {
-		f.WritesPaused = true
 		f.connect()
 		f.send(setDataFrame(1))
-		f.expectMessages("")
-		f.tell(&LeaderLost{}, &responder.AnsweredCount{}, &LeaderFound{Tree: f.Tree, Role: f.Role})
-		f.expectMessages("tree CountAnswered, role Submit")
+		f.expectMessages("role Submit")
+		f.tell(&LeaderLost{}, &LeaderFound{Tree: f.Tree, Role: f.Role})
+		f.tell(&responder.CaughtUp{Round: f.expectMessages("role CatchUp")[0].(*responder.CatchUp).Round})
+		f.expectMessages("role Submit")
+		expectEqual(f.T, "capacity", f.SharedLimits.LaneUsage(admission.LaneWrites), 1)
+		f.tell(&responder.Deliver{Replies: deliverReplies(1).Replies, AnsweredWrites: 1})
+		f.expectReplies("1 Ok")
+		expectEqual(f.T, "capacity at the end", f.SharedLimits.LaneUsage(admission.LaneWrites), 0)
 	})
 }
 

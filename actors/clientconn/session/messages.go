@@ -44,10 +44,10 @@ type (
 type (
 	// Close closes the connection at once.
 	Close struct{ Reason error }
-	// PauseWrites makes the connection hold new writes for the next leader; answered by WritesPaused.
-	PauseWrites struct{}
 	// LeaderLost reports that the server has lost its leader.
 	LeaderLost struct{}
+	// TurnAway closes the connection if it waits for a leader.
+	TurnAway struct{}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.
 	LeaderFound struct {
 		Tree, Role *actor.PID
@@ -60,8 +60,6 @@ type (
 	// Ended tells the gateway that a session actor is stopping. Watching the actor (Proto.Actor's death watch) would do
 	// the same, but would add 5 % to an idle session's memory.
 	Ended struct{ PID *actor.PID }
-	// WritesPaused reports that a session actor sends no more writes to the current role.
-	WritesPaused struct{ PID *actor.PID }
 )
 
 // Messages that the session actor sends to itself.

@@ -31,7 +31,8 @@ func (s *Session) trackPings(c actor.Context, m *Frames) {
 			s.pings.unanswered++
 		}
 	}
-	if s.pings.unanswered > before && (len(m.Frames) > 1 || len(s.outstanding) > 0 || !s.conn.IsServing()) {
+	mayWait := len(m.Frames) > 1 || len(s.outstanding) > 0 || !s.conn.IsServing() || s.conn.HasRequestsAtLeader()
+	if s.pings.unanswered > before && mayWait {
 		s.startPingTimer(c, max(s.untilReplyDue(), maxSilence(s.conn.Timeout())/4))
 	}
 }

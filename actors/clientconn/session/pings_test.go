@@ -72,14 +72,13 @@ func TestSession_AnswersAPingDuringAnElectionOnlyOnce(t *testing.T) {
 	client, asked, tell := resumed(t)
 	readFrame(t, client)
 	tell(&LeaderLost{})
-	must[*responder.CountAnswered](t, asked)
-	tell(&responder.AnsweredCount{})
-	write(t, client, append(requestFrame(wire.XidPing, &wire.Ping{}), requestFrame(1, &wire.Exists{Path: "/"})...))
+	write(t, client, append(setDataFrame(1), requestFrame(wire.XidPing, &wire.Ping{})...))
 	expectReplies(t, client, wire.XidPing)
 	tell(&LeaderFound{})
+	tell(&responder.CaughtUp{Round: must[*responder.CatchUp](t, asked).Round})
 	must[*responder.Requests](t, asked)
-	tell(deliverReplies(wire.XidPing, 1))
-	expectReplies(t, client, 1)
+	tell(deliverReplies(1, wire.XidPing, 2))
+	expectReplies(t, client, 1, 2)
 }
 
 // resumedInDebt is like resumed, for a client that has far exceeded a rate limit.

@@ -87,6 +87,17 @@ func resumedWithLimits(t *testing.T, all *SharedLimits, prepare ...func(*Session
 	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	must[*sessions.Admit](t, asked)
 	tell(&responder.Attached{Session: 7, Generation: 1, Timeout: 4000, Password: make([]byte, wire.PasswordSize)})
+	switch m := must[any](t, asked).(type) {
+	case *sessions.Submit: // the claim, in an ensemble
+		tell(&responder.Deliver{AnsweredWrites: 1})
+	case *responder.Sync:
+		if m.CanOvertakeWrites {
+			t.Error("the barrier of a resumed session may overtake the writes of its previous connection")
+		}
+		tell(&responder.Deliver{AnsweredSyncs: 1})
+	default:
+		t.Fatalf("got %T %+v, want the claim or the barrier of a resumed session", m, m)
+	}
 	return client, asked, tell
 }
 
@@ -167,30 +178,16 @@ func TestSession_DryRunsLargeWritesBeforeProposing(t *testing.T) {
 	trial()
 	tell(&responder.Deliver{Replies: reply, AnsweredSyncs: 1})
 	submitted(0, 100)
-	tell(&responder.Deliver{Replies: reply})
+	tell(&responder.Deliver{Replies: reply, AnsweredWrites: 1})
 	trial()
 	tell(&LeaderLost{})
-	must[*responder.CountAnswered](t, asked)
 	tell(&responder.NeedsProposal{}) // sent by the tree before it learned of the leader loss
-	tell(&responder.AnsweredCount{Answered: 3})
 	tell(&LeaderFound{})
+	tell(&responder.CaughtUp{Round: must[*responder.CatchUp](t, asked).Round})
 	trial()
 	tell(&responder.NeedsProposal{})
 	submitted(100_000, 100_100)
 	submitted(0, 100)
-}
-
-// TestSession_CloseEndsAtOnceWhenTheLeaderIsLost: if the leader is lost while a client closes its session, the connection ends at
-// once, since no answer can come.
-func TestSession_CloseEndsAtOnceWhenTheLeaderIsLost(t *testing.T) {
-	client, asked, tell := resumed(t)
-	var e wire.Encoder
-	e.RequestFrame(1, &wire.CloseSession{})
-	write(t, client, append(setDataFrame(1), e.Bytes()...))
-	must[*sessions.Submit](t, asked)
-	tell(&LeaderLost{})
-	must[*tree.Detach](t, asked)
-	must[*Ended](t, asked)
 }
 
 // TestClosedConnection_AbandonsInFlightWritesWhenLeaderIsLost: the actor of a closed connection waits until the leader

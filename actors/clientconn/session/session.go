@@ -40,7 +40,6 @@ type Options struct {
 	ServiceLevel connection.ServiceLevel
 	Leader       sessions.LeaderInfo // the leader when the connection was accepted
 	Stats        *metrics.Connection
-	WritesPaused bool // the connection starts with writes paused, because a leadership transfer is in progress
 }
 
 // Settings are the same for all connections.
@@ -123,9 +122,6 @@ func New(o Options) *Session {
 	if o.Leases {
 		s.conn.UseLease(sessions.NewLease(new(sync.Mutex)))
 	}
-	if o.WritesPaused {
-		s.conn.PauseWrites()
-	}
 	return s
 }
 
@@ -148,7 +144,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *Frames:
 		do = s.onFrames(c, m, do)
 	case *responder.Deliver:
-		s.conn.OnReplies(m.Replies)
+		s.conn.OnWritesAnswered(m.AnsweredWrites)
 		s.deliver(c, m)
 		do = s.keepWaitingClientAlive(s.conn.OnSyncsAnswered(m.AnsweredSyncs, do))
 	case *actor.Started:
@@ -194,10 +190,10 @@ func (s *Session) Receive(c actor.Context) {
 	case *Close:
 		s.o.Role = nil // the leader or follower actor has stopped too, so do not wait for it
 		s.stop(c, m.Reason)
-	case *PauseWrites, *LeaderLost, *LeaderFound:
+	case *LeaderLost, *LeaderFound, *TurnAway:
 		do = s.onLeaderChange(c, do)
-	case *responder.AnsweredCount:
-		do = s.conn.OnAnsweredRequestCount(m.Answered, do)
+	case *responder.CaughtUp:
+		do = s.conn.OnCaughtUp(m.Round, time.Now(), do)
 	case *tree.Drained:
 		s.releaseCapacity() // the leader has finished all requests
 	case *responder.SessionGone:
@@ -242,8 +238,8 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 		case connection.SetIdentities:
 			s.window.SetIdentities(f)
 			c.Send(s.o.Tree, &tree.SetAuth{Conn: s.o.ID, Auth: f})
-		case connection.CountAnswered:
-			c.Send(s.o.Tree, &responder.CountAnswered{Conn: s.o.ID})
+		case connection.CatchUp:
+			s.catchUp(c, f)
 		case connection.WaitForLeader:
 			self, root := c.Self(), c.ActorSystem().Root
 			time.AfterFunc(f.Timeout, func() { root.Send(self, &leaderWaitElapsed{f.TimerID}) })
@@ -261,6 +257,14 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 			panic(fmt.Sprintf("bug: unknown connection effect %T", f))
 		}
 	}
+}
+
+func (s *Session) catchUp(c actor.Context, f connection.CatchUp) {
+	to := s.o.Tree
+	if f.WithLeader {
+		to = s.o.Role
+	}
+	c.Send(to, &responder.CatchUp{Conn: s.o.ID, Round: f.Round})
 }
 
 // markOvertaking lets a sync, or the pre-check of a large write, skip the leader's queue of writes if this connection has no
@@ -307,6 +311,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 	}
 	s.dialect, s.createsSession, s.pings.zxid = q.Dialect, q.Session == 0, q.LastZxidSeen
 	s.lifecycle.requested = q.Session
+	s.mayHaveWriteInFlight = q.Session != 0 // from the session's previous connection
 	s.noteHeard(time.Now())
 	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
@@ -338,9 +343,8 @@ func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
 // onLeaderChange handles the gateway's messages about a change of leader.
 func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []connection.Effect {
 	switch m := c.Message().(type) {
-	case *PauseWrites:
-		s.conn.PauseWrites()
-		c.Send(s.o.Gateway, &WritesPaused{c.Self()})
+	case *TurnAway:
+		return s.conn.TurnAway(do)
 	case *LeaderLost:
 		return s.onLeaderLost(c, do)
 	case *LeaderFound:
@@ -364,5 +368,5 @@ func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connec
 		s.releaseCapacity()
 		return do
 	}
-	return s.conn.LeaderLost(do)
+	return s.conn.LeaderLost(time.Now(), do)
 }

@@ -5,9 +5,9 @@
 //	role    --Commit, Attach, RefuseSession, Redirect, SessionMoved, AwaitZxid--> tree
 //	role    --FindExpiredNodes, ListSessions, GetDigest, SizeExpiryBatch--> tree
 //	tree    --ExpiredNodes, SessionList, Digest, ExpiryBatch--> role
-//	session --Connect, Requests, SetAuth, CountAnswered, Detach--> tree
+//	session --Connect, Requests, SetAuth, CatchUp, Detach--> tree
 //	tree    --ConnectResult, Attached, SessionGone, Redirect, Deliver--> session
-//	tree    --NeedsProposal, AnsweredCount, Drained, Ended--> session
+//	tree    --NeedsProposal, CaughtUp, Drained, Ended--> session
 //	tree    --Save--> checkpoint --Saved--> tree
 //
 // The actor forwards the replies and watch events from package responder to the session actors, and requests a

@@ -74,7 +74,7 @@ func (t *Tree) resume(c actor.Context) {
 }
 
 // queueDryRuns queues the pending dry runs (local evaluations of large writes) directly behind the current message.
-// They must run before any later CountAnswered, because its count of answered requests has to include them.
+// They must run before any later CatchUp, after which the connection would repeat them.
 func (t *Tree) queueDryRuns() {
 	for i, trial := range t.TakeDryRuns() {
 		t.deferred = slices.Insert(t.deferred, 1+i, envelope{message: trial})

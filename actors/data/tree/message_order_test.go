@@ -157,7 +157,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 }
 
 // TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled: a dry run queued behind a large transaction is answered before
-// the tree counts its answers. Otherwise the next leader would repeat it, and the client would get two replies.
+// its connection has caught up. Otherwise the next leader would repeat it, and the client would get two replies.
 func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
@@ -167,7 +167,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	got := make(chan any, 100)
 	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 		switch m := c.Message().(type) {
-		case *responder.Deliver, *responder.AnsweredCount:
+		case *responder.Deliver, *responder.CaughtUp:
 			got <- m
 		}
 	}))
@@ -188,12 +188,12 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 		first := 3*waits - 2
 		system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: trial}, Zxid: first + waits - 1})
 		system.Root.Send(pid, &Commit{Records: []schema.Record{large(first), large(first + 1), large(first + 2)}})
-		system.Root.Send(pid, &responder.CountAnswered{Conn: 1})
+		system.Root.Send(pid, &responder.CatchUp{Conn: 1, Round: int(waits)})
 		if m, ok := wait.Receive(t, got).(*responder.Deliver); !ok || m.AnsweredSyncs != 1 {
 			t.Fatalf("the dry run that waits for record %d is not answered first", waits)
 		}
-		if m, ok := wait.Receive(t, got).(*responder.AnsweredCount); !ok || m.Answered != uint64(waits) {
-			t.Errorf("got %+v, want a count of %d answers", m, waits)
+		if m, ok := wait.Receive(t, got).(*responder.CaughtUp); !ok || m.Round != int(waits) {
+			t.Errorf("got %+v, want CaughtUp of round %d", m, waits)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 //
 //	role    --Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession, AwaitZxid--> tree
 //	role    --FindExpiredNodes, SizeExpiryBatch--> tree
-//	session --Requests, CountAnswered--> tree
+//	session --Requests, CatchUp--> tree
 //	server  --Inspect, MeasureSizes, SampleWatches, FindSession--> tree
 //
 // AwaitZxid carries a Sync, Revalidate, DryRun or Drain request that a session has sent to the leader. The tree answers

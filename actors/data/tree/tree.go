@@ -165,7 +165,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 		return t.runLongReadChunk(m)
 	case *responder.AwaitZxid:
 		t.onReached(c, m)
-	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
+	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CatchUp:
 		t.recordSessionMessage(m)
 		t.HandleSessionMessage(m, t.isConnected)
 	case *ListSessions:

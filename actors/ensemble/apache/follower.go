@@ -336,7 +336,7 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).
 		Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
 		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
-	c.Send(c.Parent(), &peer.Serving{Role: c.Self()})
+	c.Send(c.Parent(), &peer.Serving{Role: c.Self(), Leader: sessions.LeaderInfo{IsZooKeeper: true}})
 }
 
 // onProbed uses what the learner has found out about a new leader.

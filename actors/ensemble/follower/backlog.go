@@ -46,13 +46,3 @@ func (f *Follower) onBacklogApplied(c actor.Context) {
 	f.backlog = nil
 	c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: w.epoch, LastZxid: f.zab.AppliedZxid()}})
 }
-
-// pauseClients holds this server's writes for the next leader. A role that does not serve yet has none, and never begins.
-func (f *Follower) pauseClients(c actor.Context) {
-	if f.backlog == nil {
-		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
-		return
-	}
-	f.backlog = nil
-	c.Send(c.Self(), &role.ClientsPaused{})
-}

@@ -91,7 +91,7 @@ func (f *Follower) Receive(c actor.Context) {
 		f.onBacklogApplied(c)
 	case *txlog.Durable:
 		f.step(c, zab.Logged{Zxid: m.Zxid})
-	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
+	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *responder.CatchUp, *tree.Drain:
 		if responder.CanOvertakeWrites(m) {
 			f.send(c, f.clients.SyncWithoutPendingWrites(m))
 		} else {
@@ -242,7 +242,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 		}
 		f.o.OnProgress(x.Learners)
 	case zab.PauseClients:
-		f.pauseClients(c)
+		c.Send(c.Self(), &role.ClientsPaused{})
 	case zab.StepDown:
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:

@@ -61,6 +61,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 		quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
 		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
+	c.Send(c.Parent(), &role.TurnAwayClients{}) // no connection survives the restart from the snapshot
 	self := c.Self()
 	root := c.ActorSystem().Root
 	f.o.DiskWaitGroup.Go(func() { f.storeSnapshot(r, func(s *snapshotStored) { root.Send(self, s) }) })

@@ -123,7 +123,7 @@ func (l *Leader) Receive(c actor.Context) {
 		l.onReceived(c, m)
 	case *txlog.Durable:
 		l.step(c, zab.Logged{Zxid: m.Zxid})
-	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
+	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *responder.CatchUp, *tree.Drain:
 		l.scheduleSync(c, queuedRequest{l.o.Zab.Self, m})
 	case *sessions.Touch:
 		l.onTouch(c, m)
@@ -307,7 +307,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.SlowLinks:
 		l.reportSlowLinks(f)
 	case zab.PauseClients:
-		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
+		c.Send(c.Self(), &role.ClientsPaused{})
 	case zab.StepDown:
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:

@@ -20,8 +20,6 @@ func (p *Peer) receiveLeadership(c actor.Context) {
 		if m.Role.Equal(p.role) {
 			p.perform(c, p.node.StepDown(len(p.links) == 0))
 		}
-	case *role.PauseClients:
-		c.Send(c.Parent(), m)
 	case *leader.MembershipRequest:
 		if !p.isLeader() {
 			c.Respond(&leader.MembershipReply{PendingReason: "this server is not the leader"})

@@ -12,7 +12,7 @@
 //	link --up, down, heard--> peer
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection--> elector --Elected, LeaderLost--> peer
 //	peer --Received, PeerDisconnected, Shutdown, OwnLocalSessions--> role --Serving, Ended, SnapshotReceived--> peer
-//	peer --Serving, ServingReadOnly, Unavailable, PauseClients, Suspended, RestartFromSnapshot, Stopped--> replica
+//	peer --Serving, ServingReadOnly, Unavailable, Suspended, TurnAwayClients, RestartFromSnapshot, Stopped--> replica
 package peer
 
 import (

@@ -36,6 +36,7 @@ func (p *Peer) perform(c actor.Context, effects []node.Effect) {
 		p.o.OnLeftBehind(p.node.IsLeftBehind())
 	}
 	node.PerformEffects(p.node, host{p, c}, effects)
+	p.reviewClientWait(c)
 }
 
 func (p *Peer) localState() node.LocalState {

@@ -48,6 +48,7 @@ type Options struct {
 	OnLostWrites      func([]peermsg.LostWrites) // performs node.ReportLostWrites; nil for a standalone server
 	OnLeftBehind      func(bool)                 // called with node.Machine.IsLeftBehind; may be nil
 	RoleMayBeStale    func() bool                // see stall.Verdict; any goroutine may call it; may be nil
+	PeerTimeout       time.Duration
 	ReadOnlyOptions   ReadOnlyOptions
 	Node              node.Options // options of the node state machine; the peer sets the server id and the read-only delay
 }
@@ -76,6 +77,8 @@ type Peer struct {
 	unavailableSince  time.Time                   // when this server stopped serving, or started; zero while it serves
 	divergence        string                      // how this server's log has diverged from the ensemble's; "" if it has not
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
+	clientWait        node.ClientWait
+	started           time.Time
 	bootstrapState
 }
 
@@ -87,7 +90,8 @@ func New(o Options) *Peer {
 		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool),
 		standaloneMembers: make(map[wire.ServerID]time.Time), listedRules: make(map[wire.ServerID]peermsg.ListedRule),
 		recoveries:     make(map[wire.ServerID]*peermsg.Recovery),
-		bootstrapState: newBootstrapState(), node: node.New(o.Node)}
+		bootstrapState: newBootstrapState(), node: node.New(o.Node),
+		clientWait: node.ClientWait{PeerTimeout: o.PeerTimeout}, started: time.Now()}
 	p.position.RestoreRetainedState(o.RecoveredLog)
 	p.clusterVersion.Store(uint32(o.RecoveredLog.ClusterVersion))
 	return p
@@ -144,6 +148,8 @@ func (p *Peer) Receive(c actor.Context) {
 		p.dropUnneededLink(c, m.id)
 	case *role.ClusterVersionChanged:
 		p.onClusterVersionChanged(c, m)
+	case *role.TurnAwayClients:
+		c.Send(c.Parent(), m)
 	case *role.Ended:
 		p.onRoleEnded(c, m)
 	case *role.SnapshotReceived:
@@ -153,7 +159,7 @@ func (p *Peer) Receive(c actor.Context) {
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
-	case *StepDown, *RequestLeadership, *role.StepDown, *role.PauseClients, *leader.MembershipRequest:
+	case *StepDown, *RequestLeadership, *role.StepDown, *leader.MembershipRequest:
 		p.receiveLeadership(c)
 	case *Shutdown:
 		p.perform(c, p.node.Shutdown())

@@ -16,7 +16,6 @@ import (
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/node"
-	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -116,17 +115,19 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 	}
 	p.unavailableSince = time.Time{}
 	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.servingPosition})
-	c.Send(c.Parent(), &Serving{Role: p.role, Leader: p.leaderInfo()})
-}
-
-func (p *Peer) leaderInfo() sessions.LeaderInfo {
-	id := p.node.Leader()
-	return sessions.LeaderInfo{ID: id, SkipsPause: !p.isLeader() && !zab.PausesWrites(p.clusterVersions[id])}
+	c.Send(c.Parent(), &Serving{Role: p.role})
 }
 
 func (p *Peer) suspend(c actor.Context) {
 	p.o.OnRoleChange(state.RoleNone)
 	c.Send(c.Parent(), &Suspended{})
+}
+
+// reviewClientWait disconnects the clients that wait for a leader, once the node has no hope of serving them soon.
+func (p *Peer) reviewClientWait(c actor.Context) {
+	if p.clientWait.TurnsAway(p.node, time.Since(p.started)) {
+		c.Send(c.Parent(), &role.TurnAwayClients{})
+	}
 }
 
 func (p *Peer) mode() state.Role {

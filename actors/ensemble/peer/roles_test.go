@@ -101,6 +101,7 @@ func TestPeer_HaltsIfNoQuorumHasTheSameDigest(t *testing.T) {
 	if got := actortest.NextMessage[*Unavailable](s.Parent).Why; !strings.Contains(got.Text, "digest mismatch") {
 		t.Errorf("reason = %q, want a digest mismatch", got)
 	}
+	next[*role.TurnAwayClients](t, s)
 	s.SendToActor(&Shutdown{})
 	next[*Stopped](t, s) // no other message may precede Stopped
 }

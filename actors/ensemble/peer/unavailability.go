@@ -37,6 +37,7 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.unavailableSince {
 		return
 	}
+	p.reviewClientWait(c)
 	p.enterReadOnly(c)
 	p.probeClientPorts(c)
 	o := p.unavailability()

@@ -14,5 +14,5 @@
 // them, with exponential backoff after failures. If there are too many incarnations in a short time, or the files are
 // corrupt or cannot be opened, the replica gives up and sends Fatal to its parent.
 //
-//	replica --Recovered, Serving, ServingReadOnly, PauseClients, Suspended, Ended, Fatal, Closed--> server
+//	replica --Recovered, Serving, ServingReadOnly, Suspended, TurnAwayClients, Ended, Fatal, Closed--> server
 package replica

@@ -168,7 +168,7 @@ func (r *Replica) Receive(c actor.Context) {
 		}
 	case *peer.Unavailable:
 		r.o.State.SetUnavailableReason(m.Why)
-	case *role.PauseClients:
+	case *role.TurnAwayClients:
 		r.notifyParent(c, m)
 	case *peer.Suspended:
 		r.notifyParent(c, &Suspended{})
@@ -229,6 +229,7 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 	options := r.newPeerOptions(m, log)
 	options.ReadOnlyOptions = r.readOnlyOptions()
 	options.Node = r.nodeOptions()
+	options.PeerTimeout = cfg.PeerTimeout
 	options.Leader.MaxSnapshotTransfers = cfg.MaxSnapSyncs
 	options.LocalSessions = r.newLocalSessions(options.Self)
 	options.Leader.LocalSessions = options.LocalSessions != nil

@@ -1,7 +1,7 @@
 // Package role defines the messages between the peer and its role actor, a leader or a follower, and the Outbox by
 // which roles send to other servers. A role actor lives from one election to the next.
 //
-//	peer --Received, PeerDisconnected, Shutdown--> role --Serving, PauseClients, Ended--> peer
+//	peer --Received, PeerDisconnected, Shutdown--> role --Serving, TurnAwayClients, Ended--> peer
 package role
 
 import (
@@ -22,14 +22,13 @@ type (
 	// PeerDisconnected says that another server is no longer reachable. If a leader receives it with its own id, it
 	// means that a quorum follows another leader.
 	PeerDisconnected struct{ Peer wire.ServerID }
-	// Shutdown asks the leader or follower to end gracefully; answered by Ended. With Handover, a leader first has all
-	// servers pause their clients' writes, so that no write in flight fails.
+	// Shutdown asks the leader or follower to end gracefully; answered by Ended. With Handover, a leader first has the
+	// servers of earlier releases pause their clients' writes, so that no write in flight fails.
 	Shutdown struct {
 		Handover bool
 		Cause    peermsg.LeaveCause
 	}
-	// ClientsPaused is the reply to PauseClients. It arrives after the last write that any connection sends to this
-	// leader or follower.
+	// ClientsPaused is what a role sends itself for zab.PauseClients. No connection pauses, since each resubmits its writes.
 	ClientsPaused struct{}
 	// RequestLeadership tells a follower to ask the current leader to transfer leadership to it.
 	RequestLeadership struct{}
@@ -70,9 +69,9 @@ type (
 	// StepDown tells the peer that another server should lead next. A leader steps down, and a follower stays out of
 	// the next election.
 	StepDown struct{ Role *actor.PID }
-	// PauseClients asks the client connections to hold new writes until the leader or follower Role has ended. It
+	// TurnAwayClients disconnects the clients that wait for a leader, because this server will not serve them soon. It
 	// reaches the gateway by the same path as Serving and Suspended, so that the three stay in order.
-	PauseClients struct{ Role *actor.PID }
+	TurnAwayClients struct{}
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
 	// ConfigChanged says that a reconfiguration was committed.

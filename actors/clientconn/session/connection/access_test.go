@@ -13,10 +13,9 @@ import (
 func TestConn_LeaderChangeDoesNotShortenTheAuthDelay(t *testing.T) {
 	r := serving(t)
 	r.ask(1, auth("slow"))
-	r.do = r.LeaderLost(r.do)
-	r.do = r.OnAnsweredRequestCount(0, r.do)
-	r.do = r.LeaderFound(r.do)
-	r.expect("DelayAuthReply {1s}", "CountAnswered {}", "WaitForLeader {1 4s}")
+	r.do = r.LeaderLost(r.now, r.do)
+	r.findLeader(0)
+	r.expect("DelayAuthReply {1s}", "WaitForLeader {1 2s}")
 	r.do = r.AuthDelayElapsed(r.do)
 	r.expect("tree 1 after 0 (AuthFailed) as 1")
 }

@@ -24,16 +24,10 @@ const (
 	RetryingOpenSession                 // waiting for the leader's answer to a second request to resume the session
 	ReclaimingLocalSession              // checking whether a local session was being upgraded when the leader was lost
 	Serving
-	LeaderLost     // the leader is lost; waiting for the tree actor to report how many forwarded requests were answered
-	Resuming       // like LeaderLost, but a new leader is already known
-	AwaitingLeader // no write was unanswered when the leader was lost; waiting for a new leader
-	ClientClosed   // the client has closed the connection; its queued requests are still carried out
-	Ending         // the last request has been sent; waiting for the tree to confirm the session's end
+	ClientClosed // the client has closed the connection; its queued requests are still carried out
+	Ending       // the last request has been sent; waiting for the tree to confirm the session's end
 	Ended
 )
-
-// attached reports whether the client has its session and may send requests.
-func (s State) attached() bool { return s >= Serving && s <= AwaitingLeader }
 
 // ServiceLevel says which requests a server can serve at the moment.
 type ServiceLevel int
@@ -48,8 +42,8 @@ const (
 // Limits are the settings for all connections of a server.
 type Limits struct {
 	MinSessionTimeout, MaxSessionTimeout time.Duration // bounds of the session timeout
-	MaxLeaderWait                        time.Duration // how long every client may wait for a leader
-	MaxDisconnectStagger                 time.Duration // the most that is added to MaxLeaderWait, so that clients are not all disconnected at once
+	MaxLeaderWait                        time.Duration // how long a client with a long session timeout waits for a leader (syncLimit)
+	PeerTimeout                          time.Duration // how long it takes to notice the loss of the leader
 	// RequiredAuthSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
 	// authentication is optional.
 	RequiredAuthSchemes []string
@@ -76,8 +70,6 @@ type Conn struct {
 	pending        []any        // syncs, or one dry run, that are at the leader and block later requests
 	queue          []Frame      // requests that wait for pending ones, for the session, or for a leader
 	authResult     *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
-	leaderLosses   int          // number of times that a leader was lost
-	writesPaused   bool         // writes wait for the next leader: see PauseWrites
 	readOnly       bool         // the connection was opened in read-only mode, so its session is local
 	isLocalSession bool         // no other server knows the session
 	isKeeperClient bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
@@ -87,9 +79,10 @@ type Conn struct {
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
 
-	leader               sessions.LeaderInfo
-	retained             *retainedWrites // nil if there are none
-	pendingCountRequests int             // number of CountAnswered that the tree has not answered
+	leader      sessions.LeaderInfo
+	leaderState leaderState
+	round       int // counts the changes of leaderState, so that stale timers and answers are ignored
+	writes      unansweredWrites
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.
@@ -101,10 +94,13 @@ func New(id watch.ConnID, l *Limits, by Authenticator, identities ...wire.ID) Co
 func (c *Conn) State() State { return c.state }
 
 // HasSession reports whether the client has its session and may send requests.
-func (c *Conn) HasSession() bool { return c.state.attached() }
+func (c *Conn) HasSession() bool { return c.state == Serving }
 
-// IsServing reports whether the client's requests are being routed, rather than queued.
-func (c *Conn) IsServing() bool { return c.state == Serving }
+// IsServing reports whether the client has its session, and its requests can reach a leader.
+func (c *Conn) IsServing() bool { return c.state == Serving && c.leaderState == hasLeader }
+
+// HasRequestsAtLeader reports whether a new request would wait for a write or a sync, which need not be the client's.
+func (c *Conn) HasRequestsAtLeader() bool { return c.writes.count > 0 || len(c.pending) > 0 }
 
 // Session returns the client's session, 0 before the client is attached.
 func (c *Conn) Session() wire.SessionID { return c.session }
@@ -168,8 +164,10 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 		return c.requestSession(false, do)
 	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.requestSession(true, do)
-	case c.state == VerifyingSession:
+	case c.state == VerifyingSession && v.ConnectVerdict == responder.WrongPassword:
 		return c.revalidate(ReverifyingAfterSync, do)
+	case c.state == VerifyingSession:
+		return c.revalidate(ReverifyingAfterSync, c.abandonLocalSession(do))
 	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.resumeLocalSession(do)
 	case v.ConnectVerdict == responder.ClientAhead:
@@ -218,7 +216,7 @@ func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	case c.readOnly && c.state == OpeningSession, c.state == ReclaimingLocalSession:
 		return c.replySessionExpired(SessionExpired, do)
 	case c.state == OpeningSession:
-		return c.revalidate(RecheckingExpiry, do)
+		return c.revalidate(RecheckingExpiry, c.abandonLocalSession(do))
 	case c.state == RetryingOpenSession: // the session is being expired, and a retry will not help under this leader
 		return c.stop(closeWithReason(SessionExpired, "session", c.connectRequest.Session.String()), do)
 	}
@@ -245,6 +243,9 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeperOps
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
+	if c.connectRequest.Session != 0 {
+		do = c.claimSession(do)
+	}
 	c.connectRequest = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)
 }
@@ -279,7 +280,7 @@ func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
 		return do
 	}
 	c.lease.NoteActivity(c.lastActiveAt)
-	if c.state != Serving {
+	if c.state != Serving || c.leaderState == awaitingLeader {
 		return do
 	}
 	return c.touch(do)
@@ -297,7 +298,7 @@ func (c *Conn) touch(do []Effect) []Effect {
 
 // Expire asks the leader to end the session, as an operator does. Without a leader it does nothing.
 func (c *Conn) Expire(do []Effect) []Effect {
-	if c.state != Serving {
+	if !c.IsServing() {
 		return do
 	}
 	// The highest generation lets the record pass even if the client has resumed the session meanwhile.
@@ -308,7 +309,7 @@ func (c *Conn) Expire(do []Effect) []Effect {
 // OnClientClosed handles the end of the client's side of the connection. Requests that wait here are still carried out:
 // the client may have closed its session without waiting for an answer.
 func (c *Conn) OnClientClosed(do []Effect) []Effect {
-	if c.state == Serving && (len(c.queue) > 0 || c.inDryRun()) {
+	if c.IsServing() && (len(c.queue) > 0 || c.inDryRun()) {
 		c.state = ClientClosed
 		return do
 	}

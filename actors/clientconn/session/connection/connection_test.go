@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/data/tree/watch"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 )
@@ -41,7 +40,7 @@ func (password) Authenticate(q wire.Request) AuthResult {
 
 func newHarness(t testing.TB) *harness {
 	r := &harness{TB: t, now: time.Unix(1, 0)}
-	r.Conn = New(1, &Limits{MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second},
+	r.Conn = New(1, &Limits{MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second, PeerTimeout: time.Second},
 		password{}, wire.ID{Scheme: "ip", ID: "::1"})
 	return r
 }
@@ -266,84 +265,6 @@ func TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection(t *testing.T
 	}
 }
 
-// TestConn_SurvivesLeaderLossUnlessAWriteIsPending: a client waits for the next leader if only syncs and dry runs are unanswered. With an unanswered
-// write, it is disconnected.
-func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
-	lost := []string{"CountAnswered {}", "WaitForLeader {1 4s}"}
-	r := serving(t)
-	r.ask(1, write, sync, sync, read)
-	r.expect("order 1", "sync 2", "sync 3")
-	r.do = r.LeaderLost(r.do)
-	r.ask(5, write)
-	r.expect(lost...)
-	r.do = r.OnSyncsAnswered(1, r.do) // sent by the tree before it learned of the leader loss
-	r.do = r.OnAnsweredRequestCount(2, r.do)
-	r.do = r.LeaderFound(r.do)
-	r.expect("sync 3")
-	r.do = r.OnSyncsAnswered(1, r.do)
-	r.expect("tree 4 after 3 as 1", "order 5")
-
-	r = serving(t)
-	r.ask(1, large)
-	r.do = r.LeaderLost(r.do)
-	r.do = r.DryRunPassed(r.do) // sent by the tree before it learned of the leader loss
-	r.do = r.LeaderFound(r.do)
-	r.do = r.OnAnsweredRequestCount(1, r.do)
-	r.expect("try 1", lost[0], lost[1], "try 1")
-
-	r = serving(t)
-	r.ask(1, write, sync)
-	r.do = r.LeaderLost(r.do)
-	r.do = r.OnAnsweredRequestCount(0, r.do)
-	r.expect("order 1", "sync 2", lost[0], lost[1], "stop: the leader was lost during a write, whose outcome is unknown")
-
-	r = serving(t)
-	r.do = r.LeaderLost(r.do)
-	r.do = r.LeaderWaitElapsed(0, r.do)
-	r.expect(lost...)
-	r.do = r.LeaderWaitElapsed(1, r.do)
-	r.expect("stop: no leader was elected in time")
-
-	r = serving(t)
-	r.do = r.LeaderLost(r.do)
-	r.do = r.LeaderFound(r.do)
-	r.do = r.LeaderWaitElapsed(1, r.do) // a new leader appears before the tree has counted its answers
-	r.do = r.OnAnsweredRequestCount(0, r.do)
-	r.expect(lost...)
-	r.ask(1, write)
-	r.expect("order 1")
-
-	r = serving(t)
-	r.ask(1, closeLocal)
-	r.do = r.LeaderLost(r.do)
-	r.expect("order 1", "finish: this server has lost its leader")
-}
-
-// TestConn_DisconnectsAreStaggeredDuringLongElections: during a long election, disconnects are spread out, and leave clients time to reach another
-// server before their sessions expire.
-func TestConn_DisconnectsAreStaggeredDuringLongElections(t *testing.T) {
-	const clients, maxWait = 1000, 2 * time.Second
-	for _, timeout := range []time.Duration{4 * time.Second, 10 * time.Second, 40 * time.Second} {
-		seconds := make(map[int]int)
-		for id := range clients {
-			c := New(watch.ConnID(id+1), &Limits{MaxLeaderWait: maxWait, MaxDisconnectStagger: 3 * maxWait}, password{})
-			c.state, c.timeout = Serving, timeout
-			wait := c.LeaderLost(nil)[1].(WaitForLeader).Timeout
-			const unnoticed = maxWait / 2 // the longest time that detecting the leader's loss may take
-			if silent := timeout / 3; wait < maxWait || silent+unnoticed+wait >= timeout+sessions.TimeoutSlack(timeout) {
-				t.Errorf("session timeout %v: the client waits %v for a leader, want at least MaxLeaderWait and less than would expire its session",
-					timeout, wait)
-			}
-			seconds[int(wait/time.Second)]++
-		}
-		for s, n := range seconds {
-			if timeout >= 10*time.Second && n > clients*2/5 {
-				t.Errorf("session timeout %v: %d of %d clients are disconnected in second %d, want at most 40 %%", timeout, n, clients, s)
-			}
-		}
-	}
-}
-
 // TestConn_HangUpStillExecutesQueuedRequests: the requests of a client that has closed the connection are carried out.
 func TestConn_HangUpStillExecutesQueuedRequests(t *testing.T) {
 	r := serving(t)
@@ -372,11 +293,9 @@ func TestConn_FailedAuthDelaysLaterRequests(t *testing.T) {
 
 	r = serving(t)
 	r.ask(1, auth("slow, and may stay"), auth("a"), read)
-	r.do = r.LeaderLost(r.do)
+	r.do = r.LeaderLost(r.now, r.do)
+	r.expect("DelayAuthReply {1s}", "WaitForLeader {1 2s}")
 	r.do = r.AuthDelayElapsed(r.do)
-	r.do = r.OnAnsweredRequestCount(0, r.do)
-	r.expect("DelayAuthReply {1s}", "CountAnswered {}", "WaitForLeader {1 4s}")
-	r.do = r.LeaderFound(r.do)
 	r.expect("tree 1 after 0 (Ok) as 1", "SetIdentities [{ip ::1} {digest a}]", "tree 2 after 0 (Ok) 3 after 0 as 2")
 
 	r = serving(t)

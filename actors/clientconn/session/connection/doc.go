@@ -4,16 +4,17 @@
 //
 //	Connecting -> VerifyingSession <-> OpeningSession -> Serving -> Ending -> Ended
 //
-//	Serving        --leader lost-------> LeaderLost --answers counted--> AwaitingLeader
-//	LeaderLost     --new leader--------> Resuming   --answers counted--> Serving
-//	AwaitingLeader --new leader--------> Serving, or Resuming if writes are retained (resubmit.go)
-//	Serving        --client hangs up with requests queued--> ClientClosed --> Ended
+//	Serving --client hangs up with requests queued--> ClientClosed --> Ended
+//
+// A connection with a session outlives the loss of the leader (failover.go), and resubmits its writes (resubmit.go):
+//
+//	hasLeader --leader lost--> awaitingLeader --leader found--> catchingUp --caught up--> hasLeader
 //
 // Reads go to this server's tree, writes and syncs to the leader. A read carries the number of requests that went to
 // the leader before it, and the tree answers it after those. Requests that follow a sync wait here until the sync has
 // been answered.
 //
-// A server without a leader may serve read-only clients (readonly.go). Their sessions are local to this server, and
+// A server without a leader may also admit read-only clients (readonly.go). Their sessions are local to this server, and
 // their connections are closed when a leader appears.
 //
 // A large write takes two round trips, because the writes of all clients would wait behind it in the WAL. The first is

@@ -11,12 +11,12 @@ import (
 // calling the method in parentheses:
 //
 //	*responder.Connect               ask the tree whether the client may attach (OnSessionVerified)
-//	*responder.Requests              send requests to the tree (OnSyncsAnswered)
+//	*responder.Requests              send requests to the tree
 //	SetIdentities                    tell the tree the client's identities
-//	CountAnswered                    ask the tree how many requests the lost leader has answered (OnAnsweredRequestCount)
+//	CatchUp                          send a responder.CatchUp to the tree or the leader; then the tree answers (OnCaughtUp)
 //	*sessions.Admit                  ask the leader for a session (AttachSession, OnSessionRefused, OnRedirectToOtherServer or
 //	                                 OnSessionEnded); for a new session, the caller adds the password
-//	*sessions.Submit                 send writes to the leader
+//	*sessions.Submit                 send writes to the leader; then the tree answers (OnWritesAnswered)
 //	*responder.Sync, DryRun          send them to the leader; then the tree answers (OnSyncsAnswered or DryRunPassed)
 //	*responder.Revalidate            send it to the leader; then the tree answers (OnSessionVerified)
 //	*sessions.Touch                  tell the leader that the client is alive
@@ -31,8 +31,12 @@ type Effect any
 type (
 	// SetIdentities is the complete list of the client's identities.
 	SetIdentities []wire.ID
-	// CountAnswered asks the tree to discard the connection's pending syncs, and to count its answered requests.
-	CountAnswered struct{}
+	// CatchUp waits until the connection has all that the tree has sent it so far. With WithLeader, the tree first applies
+	// all that the leader has accepted.
+	CatchUp struct {
+		Round      int
+		WithLeader bool
+	}
 	// WaitForLeader starts the timer that bounds how long the client waits for a new leader.
 	WaitForLeader struct {
 		TimerID int
@@ -74,6 +78,7 @@ const (
 	LostLeader                  Reason = "connection closed: this server has lost its leader"
 	WriteOutcomeUnknown         Reason = "connection closed: the leader was lost during a write, whose outcome is unknown"
 	NoLeader                    Reason = "connection closed: no leader was elected in time"
+	CannotRejoin                Reason = "connection closed: this server has no leader, and cannot rejoin the others soon"
 )
 
 func closeWithReason(r Reason, fields ...any) *CloseReason { return &CloseReason{r, fields} }

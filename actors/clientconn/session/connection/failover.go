@@ -6,106 +6,109 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
-// PauseWrites holds new writes, and the requests behind them, for the next leader, because the current one is about to
-// step down. LeaderLost must follow: it ends the pause, and bounds the wait.
-func (c *Conn) PauseWrites() { c.writesPaused = true }
+// leaderState says whether a connection may send requests to a leader. It is independent of the connection's State.
+type leaderState uint8
 
-// LeaderLost makes the client's requests wait for the next leader, for a limited time, since another server may have
-// one. A client with an unanswered write is disconnected, because the write's outcome is unknown, unless the write is
-// retained (resubmit.go). Syncs and dry runs change nothing, and are sent again.
-func (c *Conn) LeaderLost(do []Effect) []Effect {
-	c.writesPaused = false
-	if c.readOnly && c.state < Ending {
-		return c.stop(closeWithReason(NotServing), do)
-	}
-	switch c.state {
-	case Connecting, Ended:
-		return do
-	case VerifyingSession, ReverifyingAfterSync, OpeningSession, RecheckingExpiry, RetryingOpenSession, ReclaimingLocalSession:
-		return c.stop(closeWithReason(LostLeader), do)
-	case ClientClosed:
-		return c.stop(nil, do)
-	case Ending:
-		return c.closeAfterFlush(closeWithReason(LostLeader), do)
-	}
-	c.state = LeaderLost
-	c.leaderLosses++
-	return append(c.countAnswered(do), WaitForLeader{TimerID: c.leaderLosses, Timeout: c.leaderWait()})
-}
+const (
+	hasLeader      leaderState = iota
+	awaitingLeader             // the server has no leader
+	catchingUp                 // the server has a leader again, and the answer to a CatchUp is outstanding
+)
 
-func (c *Conn) countAnswered(do []Effect) []Effect {
-	c.pendingCountRequests++
-	return append(do, CountAnswered{})
-}
-
-// leaderWait returns how long this client waits for a new leader before it is disconnected. Waits are staggered, so
-// that a long election does not make all clients stampede to other servers. Each wait leaves enough of the session
-// timeout to reach another server, in case only this one is partitioned: a third of the timeout may have passed since
-// the client's last ping, and detecting the leader's loss takes time, too.
-func (c *Conn) leaderWait() time.Duration {
-	first := min(c.timeout, c.limits.MaxLeaderWait)
-	last := max(first, min(c.timeout/2, c.limits.MaxLeaderWait+c.limits.MaxDisconnectStagger))
-	const golden = 0x9e3779b9 // spreads successive numbers evenly over 32 bits
-	share := float64(uint32(c.id)*golden) / (1 << 32)
-	return first + time.Duration(share*float64(last-first))
-}
-
-// OnAnsweredRequestCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
-// is still unanswered, the connection is closed, unless the write can be resubmitted. Only the latest count matters.
-func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
-	c.pendingCountRequests--
-	if c.pendingCountRequests > 0 || c.state != LeaderLost && c.state != Resuming {
-		return do
-	}
-	writes := int(c.forwarded-answered) - len(c.pending) // unanswered
+// LeaderLost makes the client's writes and syncs wait for the next leader, for a limited time, since another server may
+// have one. Its reads are still answered.
+func (c *Conn) LeaderLost(now time.Time, do []Effect) []Effect {
 	switch {
-	case writes > 0 && !c.areWritesRetained(writes):
-		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
-	case c.state == LeaderLost:
-		c.state = AwaitingLeader
+	case c.state == Connecting, c.state == Ended:
 		return do
-	case writes <= 0:
-		c.retained = nil
-		return c.resume(do)
-	case c.retained.leader == c.leader.ID:
-		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
+	case c.state == Ending && (c.readOnly || c.isLocalSession):
+		return c.closeAfterFlush(closeWithReason(LostLeader), do)
+	case c.readOnly:
+		return c.stop(closeWithReason(NotServing), do)
+	case c.state < Serving:
+		return c.stop(closeWithReason(LostLeader), do)
+	case c.state == ClientClosed:
+		return c.stop(nil, do)
+	case c.leaderState == awaitingLeader:
+		return do
 	}
-	return c.resume(c.resubmit(writes, do))
+	c.leaderState = awaitingLeader
+	c.round++
+	if !c.writes.areAllRetained() { // the tree may have answered them already
+		do = append(do, CatchUp{Round: c.round})
+	}
+	return append(do, WaitForLeader{TimerID: c.round, Timeout: c.leaderWait(now)})
 }
 
-// LeaderFound resumes the connection under a new leader.
+// leaderWait returns how long this client waits for a leader before it is disconnected. In case only this server is
+// partitioned, the wait leaves a sixth of the session timeout to reach another one.
+//
+// For example, with a timeout of 12 s, the client's last ping may be 4 s old, and noticing the leader's loss has taken
+// 1 s. The client waits for 5 s, or longer if its lease shows a later ping.
+func (c *Conn) leaderWait(now time.Time) time.Duration {
+	reserve := c.timeout / 6
+	pingInterval := c.timeout / 3
+	affordable := c.timeout - pingInterval - c.limits.PeerTimeout - reserve
+	if c.holdsLease() {
+		affordable = max(affordable, c.lease.Remaining(now)-reserve)
+	}
+	election := min(c.timeout, 2*c.limits.PeerTimeout) // an election ignores servers that are silent for one PeerTimeout
+	return max(election, min(affordable, c.limits.MaxLeaderWait))
+}
+
+// LeaderWaitElapsed handles the end of a WaitForLeader. If a new leader is already known, the client stays connected.
+func (c *Conn) LeaderWaitElapsed(timerID int, do []Effect) []Effect {
+	if timerID != c.round {
+		return do
+	}
+	return c.stopWaiting(NoLeader, do)
+}
+
+// TurnAway disconnects a client that waits for a leader, because this server will not serve it soon.
+func (c *Conn) TurnAway(do []Effect) []Effect { return c.stopWaiting(CannotRejoin, do) }
+
+func (c *Conn) stopWaiting(why Reason, do []Effect) []Effect {
+	if c.leaderState != awaitingLeader || c.state == Ended {
+		return do
+	}
+	return c.stop(closeWithReason(why), do)
+}
+
+// LeaderFound begins to resume the connection under a leader. Even without unanswered writes, the connection first waits
+// for the tree, which may have found that the session has moved.
 func (c *Conn) LeaderFound(do []Effect) []Effect {
 	switch {
 	case c.readOnly && c.state < Ending:
 		return c.closeAfterFlush(closeWithReason(ReadOnlyModeEnded), do)
-	case c.state != LeaderLost && c.state != AwaitingLeader:
-	case c.retained != nil: // the new leader may have committed some of these writes
-		c.state = Resuming
-		return c.countAnswered(do)
-	case c.state == LeaderLost:
-		c.state = Resuming
-	default:
-		return c.resume(do)
+	case c.leaderState != awaitingLeader, c.state == Ended:
+		return do
 	}
-	return do
+	c.leaderState = catchingUp
+	c.round++
+	needsBarrier := c.writes.count > 0 && c.writes.areAllRetained()
+	return c.renewUnderNewLeader(append(do, CatchUp{Round: c.round, WithLeader: needsBarrier}))
 }
 
-// resume sends the pending syncs or dry run to the new leader, and continues serving.
-func (c *Conn) resume(do []Effect) []Effect {
-	c.state = Serving
-	do = c.renewUnderNewLeader(do)
+// OnCaughtUp handles the answer to a CatchUp. With a leader, it sends the unanswered requests again, and then those that have
+// waited.
+func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
+	hasRequests := c.writes.count > 0 || len(c.queue) > 0
+	switch {
+	case round != c.round, c.state == Ended:
+		return do
+	case !c.writes.areAllRetained():
+		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
+	case c.leaderState != catchingUp:
+		return do
+	case hasRequests && c.HasLeaseExpired(now): // the client would get no reply, and has probably given up
+		return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do)
+	}
+	c.leaderState = hasLeader
+	do = c.resubmit(do)
 	for _, p := range c.pending {
 		do = append(do, p)
 	}
 	return c.routeQueued(do)
-}
-
-// LeaderWaitElapsed handles the end of a WaitForLeader. If a new leader is already known, the client stays connected.
-func (c *Conn) LeaderWaitElapsed(number int, do []Effect) []Effect {
-	if (c.state == LeaderLost || c.state == AwaitingLeader) && number == c.leaderLosses {
-		return c.stop(closeWithReason(NoLeader), do)
-	}
-	return do
 }
 
 // OnSyncsAnswered records answered syncs and dry runs, and routes the requests that waited for them.
@@ -123,13 +126,14 @@ func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 // DryRunPassed proposes a large write whose dry run has shown that it changes the tree.
 func (c *Conn) DryRunPassed(do []Effect) []Effect {
 	switch {
-	case c.state == Serving && !c.writesPaused, c.state == ClientClosed:
-		var b batch
-		c.propose(c.pending[0].(*responder.DryRun).Record, &b)
-		c.pending = nil
-		return c.routeQueued(b.send(c, do))
-	case c.state.attached(): // writes are paused, or there is no leader
+	case c.state != Serving && c.state != ClientClosed:
+		return do
+	case c.leaderState != hasLeader:
 		c.forwarded++ // the dry run will be repeated with the next leader, so count it as outstanding again
+		return do
 	}
-	return do
+	var b batch
+	c.propose(c.pending[0].(*responder.DryRun).Record, &b)
+	c.pending = nil
+	return c.routeQueued(b.send(c, do))
 }

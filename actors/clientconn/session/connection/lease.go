@@ -28,14 +28,17 @@ func (c *Conn) Lease() *sessions.Lease { return c.lease }
 
 // HasLeaseExpired reports whether the connection has held a lease, and has lost it.
 func (c *Conn) HasLeaseExpired(now time.Time) bool {
-	hasLease := c.lease != nil && c.session != 0 && !c.isLocalSession && !c.readOnly
-	return hasLease && c.lease.Remaining(now) <= 0
+	return c.holdsLease() && c.lease.Remaining(now) <= 0
+}
+
+func (c *Conn) holdsLease() bool {
+	return c.lease != nil && c.session != 0 && !c.isLocalSession && !c.readOnly
 }
 
 // BeforeSend must be called before the client is sent anything. If the lease has expired, it ends the connection
 // instead, and returns false.
 func (c *Conn) BeforeSend(now time.Time, do []Effect) (_ []Effect, allowed bool) {
-	if !c.state.attached() || c.lease.AllowSend(now) {
+	if !c.HasSession() || c.lease.AllowSend(now) {
 		return do, true
 	}
 	return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do), false

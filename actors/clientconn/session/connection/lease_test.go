@@ -36,8 +36,7 @@ func TestConn_RepeatsAnUnacknowledgedTouchUnderTheNextLeader(t *testing.T) {
 		if touch := firstTouch(r.KeepAlive(pinged, nil)); acknowledged {
 			touch.Lease.Renew(touch.At, pinged)
 		}
-		r.LeaderLost(nil)
-		r.OnAnsweredRequestCount(0, nil)
+		r.loseLeader()
 		if again := firstTouch(r.LeaderFound(nil)); (again == nil) != acknowledged {
 			t.Errorf("acknowledged = %v: the next leader gets the touch %+v", acknowledged, again)
 		}
@@ -81,7 +80,7 @@ func TestConn_NamesWhoWasSilentWhenTheLeaseExpires(t *testing.T) {
 			touch.Lease.Renew(touch.At, touch.At)
 		}
 		if c.leaderLost {
-			r.LeaderLost(nil)
+			r.loseLeader()
 		}
 		for _, at := range c.unconfirmed {
 			r.HandleRequests([]Frame{{Xid: wire.XidPing, Op: wire.OpPing}}, r.now.Add(at), nil)

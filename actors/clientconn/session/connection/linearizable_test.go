@@ -30,11 +30,15 @@ func TestLinearizable_ReadDoesNotShareABarrierAlreadyInFlight(t *testing.T) {
 func TestLinearizable_ReadWaitsForTheNextLeader(t *testing.T) {
 	r := linearizable(t)
 	r.ask(1, read)
-	r.LeaderLost(nil)
-	r.do = r.OnAnsweredRequestCount(0, nil)
-	r.expect()
-	r.do = r.LeaderFound(r.do)
+	r.loseLeader()
+	r.findLeader(0)
 	r.expect("sync 0")
 	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 1 after 1 as 1")
+
+	r.loseLeader()
+	r.ask(2, ping, read)
+	r.expect("tree -2 after 1 as 1")
+	r.findLeader(0)
+	r.expect("sync 0")
 }

@@ -8,7 +8,6 @@ import (
 
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
-	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -51,7 +50,7 @@ func (b *batch) send(c *Conn, do []Effect) []Effect {
 		do = append(do, &responder.Requests{Conn: c.id, Auth: c.identities, Items: b.treeRequests})
 	}
 	if len(b.writes) > 0 {
-		do = append(do, &sessions.Submit{Requests: b.writes})
+		do = c.submit(b.writes, do)
 	}
 	for _, y := range b.syncs {
 		do = append(do, y)
@@ -125,10 +124,15 @@ func (c *Conn) mustWait(f *Frame) bool {
 	if c.authResult != nil && c.authResult.Delay > 0 {
 		return true
 	}
-	if c.writesPaused && (f.Op.IsWrite() || f.Op == wire.OpCloseSession) {
+	if c.leaderState != hasLeader && c.needsLeader(f) {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())
+}
+
+// needsLeader reports whether a request cannot be answered by this server alone.
+func (c *Conn) needsLeader(f *Frame) bool {
+	return f.Op.IsWrite() || f.Op == wire.OpCloseSession || f.Op == wire.OpSync || c.needsBarrier(f)
 }
 
 // inDryRun reports whether the dry run of a large write is pending.
@@ -216,8 +220,8 @@ func (c *Conn) write(f *Frame, b *batch) {
 	case c.isLocalSession && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
 		c.isLocalSession = false
 		c.lease.Start(c.timeout, c.lastActiveAt)
+		c.writes.hasUpgrade = true
 		c.propose(c.newRecord(f), b)
-		c.retained = nil // the next role would not repeat the upgrade
 	case f.NeedsDryRun:
 		c.awaitLeader(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
 	default:
@@ -228,7 +232,6 @@ func (c *Conn) write(f *Frame, b *batch) {
 // propose adds a write for the leader to the batch.
 func (c *Conn) propose(r schema.Record, b *batch) {
 	c.forwarded++
-	c.retain(&r)
 	b.writes = append(b.writes, r)
 }
 

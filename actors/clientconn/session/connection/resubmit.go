@@ -8,68 +8,85 @@ import (
 	"troupe/wire/schema"
 )
 
-// A leader of an earlier release steps down without pausing writes, and drops those that are on their way to it. So that
-// a rolling upgrade does not disconnect the writers of the other servers, a connection retains its unanswered writes
-// under such a leader, and resubmits them to the next one.
+// A connection retains its unanswered writes. When its server has a leader again, it catches up: it sends a barrier to the
+// leader, and waits until the tree has applied all that the leader had accepted before. Then it resubmits the writes that
+// are still unanswered, in order and ahead of any later request.
 //
-// No write is applied twice. A server serves under a new leader only after it has applied all records of earlier epochs
-// that will ever be committed. A write that is still unanswered then is not among them, and neither are the connection's
-// later writes. This does not hold if the same server leads again: it may never have stepped down, and still commit the
-// write. The connection is then closed.
+// No write is applied twice. A new leader's history has all records of earlier epochs that will ever be committed. The same
+// leader drops what a server has sent before it rejoined, and orders the barrier behind what it has accepted. So a write
+// that is unanswered after the barrier will never be committed, and neither will the connection's later writes.
+//
+// No write is applied late: see claim.go.
 
-// retainedWrites are a connection's unanswered writes. The flow window bounds and accounts for them.
-//
-// Invariant: records is a suffix of the writes that the connection has submitted.
-type retainedWrites struct {
-	records []schema.Record
-	leader  wire.ServerID // where the records were last sent
+// unansweredWrites are the writes that a connection has submitted, and that the tree has not applied.
+type unansweredWrites struct {
+	count int
+	// retained has the last of these writes, and normally all. The flow window bounds them, and accounts for their memory.
+	retained []schema.Record
+	// hasUpgrade is set from the upgrade of a local session until no write is unanswered.
+	hasUpgrade bool
 }
 
-// SetLeader sets the leader that the connection's writes go to. Call it before LeaderFound, and before the first write.
-func (c *Conn) SetLeader(l sessions.LeaderInfo) { c.leader = l }
+// maxIdleCapacity is the capacity that a connection without unanswered writes keeps for the next ones.
+const maxIdleCapacity = 2
 
-// retain keeps a write that is being submitted, if the leader may drop it.
-func (c *Conn) retain(r *schema.Record) {
-	if !c.leader.SkipsPause {
-		c.retained = nil
-		return
-	}
-	if c.retained == nil {
-		c.retained = &retainedWrites{leader: c.leader.ID}
-	}
-	c.retained.records = append(c.retained.records, *r)
-}
-
-// OnReplies releases the retained writes that these replies answer. If a client reuses an xid, a write may be released
-// early, and is then not resubmitted.
-func (c *Conn) OnReplies(replies []wire.Reply) {
-	w := c.retained
-	if w == nil {
-		return
-	}
-	for i := 0; i < len(replies) && len(w.records) > 0; i++ {
-		if replies[i].Xid == w.records[0].Cxid {
-			clear(w.records[:1])
-			w.records = w.records[1:]
+// add retains a copy of the writes, because the server's role filters them in place.
+func (u *unansweredWrites) add(writes []schema.Record) {
+	u.count += len(writes)
+	u.retained = append(u.retained, writes...)
+	for i := range writes {
+		// The record that changes the membership names no session, so a reconfig may take effect without a reply.
+		if writes[i].Op == wire.OpReconfig {
+			u.forget()
 		}
 	}
-	if len(w.records) == 0 && c.state == Serving { // without a leader, only the tree's count proves that none is left
-		c.retained = nil
+}
+
+// forget makes the outcome of the writes so far unknown, should the leader be lost before they are answered.
+func (u *unansweredWrites) forget() { u.retained = nil }
+
+// remove releases the n oldest writes.
+func (u *unansweredWrites) remove(n int) {
+	u.count -= n
+	answered := max(len(u.retained)-u.count, 0)
+	clear(u.retained[:answered])
+	switch {
+	case u.count > 0:
+		u.retained = u.retained[answered:]
+	case cap(u.retained) > maxIdleCapacity:
+		*u = unansweredWrites{}
+	default:
+		*u = unansweredWrites{retained: u.retained[:0]}
 	}
 }
 
-// areWritesRetained reports whether the last n writes are retained.
-func (c *Conn) areWritesRetained(n int) bool {
-	return c.retained != nil && len(c.retained.records) >= n
+func (u *unansweredWrites) areAllRetained() bool { return len(u.retained) == u.count }
+
+// SetLeader sets the leader that the connection's writes go to. Call it before LeaderFound, and before Connect.
+func (c *Conn) SetLeader(l sessions.LeaderInfo) { c.leader = l }
+
+// submit sends writes to the leader for the first time.
+func (c *Conn) submit(writes []schema.Record, do []Effect) []Effect {
+	c.writes.add(writes)
+	closesLocalSession := writes[len(writes)-1].Op == wire.OpCloseSession && (c.isLocalSession || c.writes.hasUpgrade)
+	// A server forgets a local session as soon as it is closed, and would drop the session's resubmitted writes.
+	if closesLocalSession || c.leader.IsZooKeeper {
+		c.writes.forget()
+	}
+	return append(do, &sessions.Submit{Requests: writes})
 }
 
-// resubmit sends the last n writes, which the lost leader has not committed, to the new leader.
-func (c *Conn) resubmit(n int, do []Effect) []Effect {
-	all := c.retained.records
-	unanswered := slices.Clone(all[len(all)-n:])
-	c.retained = nil
-	for i := range unanswered {
-		c.retain(&unanswered[i])
+// resubmit sends the unanswered writes to the leader again.
+func (c *Conn) resubmit(do []Effect) []Effect {
+	if c.writes.count == 0 {
+		return do
 	}
-	return append(do, &sessions.Submit{Requests: unanswered})
+	return append(do, &sessions.Submit{Requests: slices.Clone(c.writes.retained)})
+}
+
+// OnWritesAnswered releases the oldest n unanswered writes, which the tree has applied.
+func (c *Conn) OnWritesAnswered(n int) {
+	if n > 0 {
+		c.writes.remove(n)
+	}
 }

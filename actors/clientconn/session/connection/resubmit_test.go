@@ -2,106 +2,109 @@ package connection
 
 import (
 	"testing"
+	"time"
 
 	"troupe/cluster/sessions"
 	"troupe/wire"
 )
 
-const outcomeUnknown = "stop: the leader was lost during a write, whose outcome is unknown"
-
-// underEarlierRelease returns a connection whose leader, server 1, steps down without pausing writes.
-func underEarlierRelease(t *testing.T) *harness {
-	r := serving(t)
-	r.SetLeader(sessions.LeaderInfo{ID: 1, SkipsPause: true})
-	return r
-}
-
-func (r *harness) replies(xids ...wire.Xid) {
-	for _, xid := range xids {
-		r.OnReplies([]wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: xid}}})
-	}
-}
-
-// losesLeader simulates a leader loss after the given number of requests were answered, and discards the effects so
-// far.
-func (r *harness) losesLeader(answered uint64) {
-	r.LeaderLost(nil)
-	r.do = r.OnAnsweredRequestCount(answered, nil)
-}
-
-// findsLeader simulates the election of a new leader, by which time the given number of requests are answered.
-func (r *harness) findsLeader(l sessions.LeaderInfo, answered uint64) {
-	r.Helper()
-	r.SetLeader(l)
-	r.do = r.LeaderFound(r.do)
-	r.expect("CountAnswered {}")
-	r.do = r.OnAnsweredRequestCount(answered, r.do)
-}
-
 func TestResubmit_SendsOnlyUncommittedWritesAndKeepsTheirOrder(t *testing.T) {
-	r := underEarlierRelease(t)
+	r := serving(t)
 	r.ask(1, write, write, read, write, write, sync)
-	r.replies(1)
-	r.losesLeader(1)
+	r.do[1].(*sessions.Submit).Requests[3].Cxid = 99 // the role filters in place
+	r.OnWritesAnswered(1)
+	r.loseLeader()
 	r.ask(7, write)
-	r.replies(2, 3) // the new leader had write 2 in its log
-	r.findsLeader(sessions.LeaderInfo{ID: 2}, 2)
+	r.do = r.LeaderFound(r.do)
+	r.expect("CatchUp {2 true}")
+	r.OnWritesAnswered(1) // the new leader had write 2 in its log
+	r.do = r.OnCaughtUp(2, r.now, r.do)
 	r.expect("order 4 5", "sync 6")
+	r.OnWritesAnswered(2)
 	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("order 7")
-
-	r.losesLeader(5) // a leader that pauses writes needs no retention
-	r.expect(outcomeUnknown)
 }
 
-func TestResubmit_RepeatsWithEachLeaderOfAnEarlierRelease(t *testing.T) {
-	r := underEarlierRelease(t)
-	r.ask(1, write)
-	for _, id := range []wire.ServerID{2, 1} {
-		r.losesLeader(0)
-		r.findsLeader(sessions.LeaderInfo{ID: id, SkipsPause: true}, 0)
-		r.expect("order 1")
-	}
-	r.replies(1)
-	if r.retained != nil {
-		t.Errorf("retained writes after the reply = %+v, want none", r.retained)
-	}
-}
-
-func TestResubmit_IgnoresACountFromBeforeTheNewLeader(t *testing.T) {
-	r := underEarlierRelease(t)
-	r.ask(1, write)
-	r.LeaderLost(nil)
-	r.do = nil
-	r.findsLeader(sessions.LeaderInfo{ID: 2}, 0)
+func TestResubmit_SurvivesFurtherFailures(t *testing.T) {
+	r := serving(t)
+	r.ask(1, write, write)
+	r.loseLeader()
+	r.LeaderFound(nil)
+	stale := r.round
+	r.loseLeader()
+	r.do = r.OnCaughtUp(stale, r.now, r.do)
+	r.LeaderFound(nil)
+	r.do = r.OnCaughtUp(stale, r.now, r.do)
 	r.expect()
-	r.do = r.OnAnsweredRequestCount(1, r.do)
-	r.ask(2, write)
+	r.do = r.OnCaughtUp(r.round, r.now, r.do)
+	r.expect("order 1 2")
+	r.loseLeader()
+	r.findLeader(1)
 	r.expect("order 2")
+	r.do = r.LeaderFound(r.do) // an epoch rollover
+	r.expect()
 }
 
-func TestResubmit_DisconnectsIfTheSameServerLeadsAgain(t *testing.T) {
-	r := underEarlierRelease(t)
+func TestResubmit_KeepsNoAnsweredWrite(t *testing.T) {
+	for _, n := range []int{1, 100} {
+		r := serving(t)
+		for range n {
+			r.ask(1, write)
+		}
+		r.OnWritesAnswered(n)
+		kept := r.writes.retained[:cap(r.writes.retained)]
+		if len(kept) > maxIdleCapacity || len(kept) > 0 && kept[0].Request != nil {
+			t.Errorf("after %d answered writes, the connection keeps %+v", n, kept)
+		}
+	}
+}
+
+func TestResubmit_ClosesTheSessionUnderTheNextLeader(t *testing.T) {
+	r := serving(t)
+	r.ask(1, write, closeLocal)
+	r.loseLeader()
+	r.findLeader(0)
+	r.expect("order 1 2")
+}
+
+func TestResubmit_SendsNothingOnceTheLeaseHasExpired(t *testing.T) {
+	r := leased(t, false)
 	r.ask(1, write)
-	r.losesLeader(0)
-	r.findsLeader(sessions.LeaderInfo{ID: 1, SkipsPause: true}, 0)
-	r.expect(outcomeUnknown)
+	r.loseLeader()
+	r.now = r.now.Add(time.Minute)
+	r.findLeader(0)
+	r.expect("stop: the client has been silent for nearly its session timeout")
 }
 
-func TestResubmit_DisconnectsIfAReusedXidReleasedAWrite(t *testing.T) {
-	r := underEarlierRelease(t)
-	r.ask(1, write, read)
-	r.ask(2, write)
-	r.losesLeader(0)
-	r.replies(1, 2)
-	r.findsLeader(sessions.LeaderInfo{ID: 2}, 1)
-	r.expect(outcomeUnknown)
-}
+func TestResubmit_DisconnectsIfTheOutcomeCannotBeKnown(t *testing.T) {
+	ephemeral := Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}
+	for name, send := range map[string]func(*harness){
+		"a reconfig": func(r *harness) { r.ask(1, Frame{Request: &wire.Reconfig{}}, write) },
+		"a ZooKeeper leader": func(r *harness) {
+			r.SetLeader(sessions.LeaderInfo{IsZooKeeper: true})
+			r.ask(1, write)
+			r.SetLeader(sessions.LeaderInfo{})
+			r.ask(2, write)
+		},
+		"a close during an upgrade": func(r *harness) {
+			r.isLocalSession = true
+			r.limits.UpgradeSessions = true
+			r.ask(1, ephemeral, closeLocal)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := serving(t)
+			send(r)
+			r.do = r.LeaderLost(r.now, nil)
+			r.do = r.OnCaughtUp(1, r.now, r.do)
+			r.expect("CatchUp {1 false}", "WaitForLeader {1 2s}", "stop: the leader was lost during a write, whose outcome is unknown")
 
-func TestResubmit_DisconnectsDuringTheUpgradeOfALocalSession(t *testing.T) {
-	r := underEarlierRelease(t)
-	r.isLocalSession, r.limits.UpgradeSessions = true, true
-	r.ask(1, Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}, write)
-	r.losesLeader(0)
-	r.expect(outcomeUnknown)
+			r = serving(t)
+			send(r)
+			r.loseLeader()
+			r.OnWritesAnswered(2) // the replies were on their way
+			r.do = r.OnCaughtUp(1, r.now, r.do)
+			r.expect()
+		})
+	}
 }

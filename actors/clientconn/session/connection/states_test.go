@@ -13,15 +13,14 @@ import (
 
 // In the other states, the session may be somebody else's, and there may be no leader to send to.
 func TestConn_TouchesAndExpiresASessionOnlyWhileServing(t *testing.T) {
-	attached := map[State]bool{Serving: true, LeaderLost: true, Resuming: true, AwaitingLeader: true}
 	for state := range Ended + 1 {
-		r := serving(t)
-		r.state = state
-		if do := r.Expire(r.KeepAlive(r.now.Add(time.Minute), nil)); (len(do) > 0) != (state == Serving) {
-			t.Errorf("state %d has the effects %v", state, do)
-		}
-		if r.HasSession() != attached[state] {
-			t.Errorf("state %d: HasSession = %t, want %t", state, r.HasSession(), attached[state])
+		for _, leader := range []leaderState{hasLeader, awaitingLeader} {
+			r := serving(t)
+			r.state = state
+			r.leaderState = leader
+			if do := r.Expire(r.KeepAlive(r.now.Add(time.Minute), nil)); (len(do) > 0) != (state == Serving && leader == hasLeader) {
+				t.Errorf("state %d with leader state %d has the effects %v", state, leader, do)
+			}
 		}
 	}
 }
@@ -65,7 +64,7 @@ func TestConn_ReclaimsALocalSessionOnlyWithItsPassword(t *testing.T) {
 		t.Errorf("got %+v, want NotFoundAfterSync and PasswordUnverified", q)
 	}
 	r.do = r.AttachSession(&responder.Attached{Session: 7, IsLocalSession: true}, nil)
-	r.expect("session 7 for 2000 ms")
+	r.expect("session 7 for 2000 ms", "sync 0")
 }
 
 func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
@@ -73,6 +72,7 @@ func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
 		r := resuming(t, ServeAll)
 		r.OnSessionVerified(&responder.ConnectResult{}, nil)
 		r.AttachSession(&responder.Attached{Session: 7, ClusterVersion: version}, nil)
+		r.OnSyncsAnswered(1, nil)
 		r.ask(1, write, Frame{Request: &wire.GetData{Path: wire.FeaturesPath}}, write)
 		if got := r.flags(); got[0] != 0 || got[1] != want {
 			t.Errorf("cluster version %d: the flags are %v, want [0 %v]", version, got, want)

@@ -1,9 +1,6 @@
 package responder
 
 import (
-	"slices"
-
-	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -58,7 +55,12 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		s, _ := c.tree.Session(r.Session)
 		c.table.markAttached(cn, s)
 		return
+	case mine && r.IsSessionClaim():
+		cn.writes++
+		c.table.markHasOutput(cn)
+		c.onWriteAnswered(cn)
 	case mine:
+		cn.writes++
 		c.opCounters.operations.addWrite(r.Op, out.Err)
 		c.noteWrite(cn, r, &out)
 		if cn.clickHouse() {
@@ -73,12 +75,12 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		c.table.endConn(cn, EndSessionClosed, "closed by the client")
 	case r.Op == wire.OpCloseSession:
 		c.table.endConn(cn, EndSessionExpired, "session expired")
-	case r.SessionGeneration > cn.generation:
+	case r.SessionGeneration > cn.generation, cn.isLocalSession && r.AbandonsSession(cn.localPassword):
 		c.table.endConn(cn, EndSessionMoved, "session moved to another server")
 	}
 }
 
-// AnswerWhenApplied answers a Sync, Revalidate or DryRun as soon as its zxid has been applied.
+// AnswerWhenApplied answers a Sync, Revalidate, DryRun or CatchUp as soon as its zxid has been applied.
 func (c *Responder) AnswerWhenApplied(m *AwaitZxid) {
 	c.waiting = append(c.waiting, *m)
 	c.answerAwaiting()
@@ -92,6 +94,8 @@ func (c *Responder) answerAwaiting() {
 		case *Revalidate:
 			v := c.Connect(&w.Connect)
 			c.table.queueMessage(w.Conn, &v)
+		case *CatchUp:
+			c.table.queueMessage(w.Conn, &CaughtUp{w.Round})
 		case *Sync:
 			if cn := c.table.conns[w.Conn]; cn != nil && w.Barrier {
 				cn.syncs++
@@ -146,22 +150,4 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	cn.needsProposal = true
 	c.table.markHasOutput(cn)
 	c.onWriteAnswered(cn)
-}
-
-// CountAnswered is called after the leader was lost, and returns how many of a connection's forwarded requests were
-// answered. It discards the unanswered syncs and dry runs, which the connection resends to the next leader.
-func (c *Responder) CountAnswered(id watch.ConnID) (done uint64) {
-	c.waiting = slices.DeleteFunc(c.waiting, func(r AwaitZxid) bool {
-		switch w := r.Request.(type) {
-		case *Sync:
-			return w.Conn == id
-		case *DryRun:
-			return w.Conn == id
-		}
-		return false
-	})
-	if cn := c.table.conns[id]; cn != nil {
-		done = cn.done
-	}
-	return done
 }

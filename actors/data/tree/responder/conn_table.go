@@ -36,7 +36,8 @@ type conn struct {
 	generation         schema.SessionGeneration
 	timeout            int32
 	auth               []wire.ID
-	isLocalSession     bool // the session is a local session, which is not replicated
+	isLocalSession     bool   // the session is a local session, which is not replicated
+	localPassword      []byte // the password of a local session
 	state              state
 	done               uint64        // how many of its writes and syncs have been answered
 	queuedReads        []pendingRead // reads queued behind an earlier request that has not been answered
@@ -58,6 +59,7 @@ type connOutput struct {
 	queue         []wire.Reply
 	replies       int // how many entries of out are replies rather than watch events
 	syncs         int // how many entries of out answer a sync or a dry run
+	writes        int // how many of its records have been applied
 	notes         *TraceNotes
 	needsProposal bool
 	ended         *Ended
@@ -86,8 +88,11 @@ func (ct *connTable) flush(send func(watch.ConnID, any)) {
 			send(cn.id, cn.sendAttached)
 			cn.sendAttached = nil
 		}
-		if len(cn.queue) > 0 || cn.syncs > 0 || cn.notes != nil {
-			send(cn.id, &Deliver{cn.queue, cn.syncs, ct.resourceUsage(cn), len(ct.connsWithOutput) >= minFanOut && cn.replies == 0, cn.notes})
+		if len(cn.queue) > 0 || cn.syncs > 0 || cn.writes > 0 || cn.notes != nil {
+			onlyEvents := cn.replies == 0 && cn.syncs == 0 && cn.writes == 0
+			send(cn.id, &Deliver{Replies: cn.queue, AnsweredSyncs: cn.syncs, AnsweredWrites: cn.writes, ResourceUsage: ct.resourceUsage(cn),
+				FanOut: len(ct.connsWithOutput) >= minFanOut && onlyEvents, TraceNotes: cn.notes})
+			cn.writes = 0
 			cn.notes = nil
 			cn.queue, cn.syncs, cn.replies = nil, 0, 0
 		}

@@ -39,7 +39,7 @@ type (
 		Auth  []wire.ID
 		Items []QueuedRequest
 	}
-	// AwaitZxid delays the answer to Request, a *Sync, *Revalidate or *DryRun, until Zxid has been applied.
+	// AwaitZxid delays the answer to Request, a *Sync, *Revalidate, *DryRun or *CatchUp, until Zxid has been applied.
 	AwaitZxid struct {
 		Request any
 		Zxid    wire.Zxid
@@ -67,7 +67,7 @@ type (
 		Conn watch.ConnID
 		Xid  wire.Xid
 		Path string
-		// Barrier marks a sync that the server has inserted before linearizable reads. It counts in
+		// Barrier marks a sync that the server has inserted, such as before linearizable reads. It counts in
 		// Deliver.AnsweredSyncs, but has no reply.
 		Barrier bool
 		// CanOvertakeWrites is true if the connection has no write in flight, so the leader may handle this sync ahead
@@ -135,13 +135,15 @@ type (
 		ClusterVersion uint8 // the active cluster version
 	}
 	// Deliver contains replies and watch events for the client, in order. AnsweredSyncs is the number of
-	// replies among them that answer a Sync or a DryRun.
+	// replies among them that answer a Sync or a DryRun. AnsweredWrites is the number of the connection's records that have
+	// been applied since the last Deliver.
 	Deliver struct {
-		Replies       []wire.Reply
-		AnsweredSyncs int
-		ResourceUsage ResourceUsage // the connection's watches and ephemerals as of this delivery
-		FanOut        bool          // Replies has only watch events, and many other connections get events too
-		TraceNotes    *TraceNotes   // nil unless a trace runs
+		Replies        []wire.Reply
+		AnsweredSyncs  int
+		AnsweredWrites int
+		ResourceUsage  ResourceUsage // the connection's watches and ephemerals as of this delivery
+		FanOut         bool          // Replies has only watch events, and many other connections get events too
+		TraceNotes     *TraceNotes   // nil unless a trace runs
 	}
 	// NeedsProposal is the reply to a DryRun whose write would change the tree. The connection must then send the write
 	// to the leader.

@@ -91,6 +91,7 @@ func (c *Responder) Attach(m *Attach) {
 	s, ok := c.tree.Session(m.Session)
 	cn := &conn{id: m.Conn, session: m.Session, generation: m.Generation, timeout: m.TimeoutMillis, auth: m.Auth, isLocalSession: m.Password != nil}
 	if cn.isLocalSession {
+		cn.localPassword = m.Password
 		s, ok = schema.Session{Timeout: m.TimeoutMillis, Password: m.Password}, true
 	}
 	if old := c.table.connBySession[m.Session]; old != nil {

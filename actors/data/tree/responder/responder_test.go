@@ -145,7 +145,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	if len(r.sent[1]) != 1 || r.sent[1][0] == "tried" {
 		t.Errorf("a failing multi got %q, want one direct reply without a proposal", r.sent[1])
 	}
-	if done := r.CountAnswered(1); done != 5 {
+	if done := r.table.conns[1].done; done != 5 {
 		t.Errorf("got %d answered requests, want 5", done)
 	}
 	if r.tree.AppliedZxid() != 2 {
@@ -197,10 +197,9 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	r.expect(1, "7@3 /a")
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 4})
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 1, Path: "/a"}, 4})
-	if done := r.CountAnswered(1); done != 1 {
-		t.Errorf("got %d answered requests, want 1", done)
-	}
-	// The client resends the sync to the next leader.
+	r.Sessions()
+	// The clients resend their syncs to the next leader.
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 1, Path: "/a"}, 4})
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5})
 	r.commit(2, 2, set("/a", "y"))
 	r.expect(1)
@@ -212,9 +211,6 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	r.Sessions()
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 4, Path: "/a"}, 5})
 	r.expect(2, "3@5 v2", "4@5 /a")
-	if done := r.CountAnswered(3); done != 0 {
-		t.Errorf("an unknown connection has %d answered requests, want 0", done)
-	}
 }
 
 func TestPresetReply_KeepsItsPlaceAmongTheConnectionsReplies(t *testing.T) {

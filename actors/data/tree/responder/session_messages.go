@@ -20,13 +20,14 @@ type (
 
 // Messages about requests that were in flight when the leader was lost.
 type (
-	// CountAnswered asks how many of a connection's requests were answered before the leader was lost. The reply,
-	// AnsweredCount, is sent after all of those answers. Unanswered syncs are dropped: the connection resends them to
-	// the next leader.
-	CountAnswered struct{ Conn watch.ConnID }
-	// AnsweredCount is the reply to CountAnswered: the number of a connection's requests that were answered before the
-	// leader was lost.
-	AnsweredCount struct{ Answered uint64 }
+	// CatchUp is answered by CaughtUp, after all earlier messages to the connection. If it goes through the leader, it waits
+	// like a sync.
+	CatchUp struct {
+		Conn  watch.ConnID
+		Round int
+	}
+	// CaughtUp is the reply to CatchUp.
+	CaughtUp struct{ Round int }
 )
 
 // MessageFor converts the session manager's answer to a client (sessions.Answer) into the equivalent message for a
@@ -49,7 +50,7 @@ func MessageFor(answer sessions.Answer) any {
 }
 
 // HandleSessionMessage dispatches a session message: Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession,
-// AwaitZxid or CountAnswered. connected reports whether a connection is still open.
+// AwaitZxid or CatchUp. connected reports whether a connection is still open.
 func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) bool) {
 	switch m := m.(type) {
 	case *Attach:
@@ -67,7 +68,7 @@ func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) boo
 		c.ExpireLocalSession(m)
 	case *AwaitZxid:
 		c.AnswerWhenApplied(m)
-	case *CountAnswered:
-		c.table.queueMessage(m.Conn, &AnsweredCount{c.CountAnswered(m.Conn)})
+	case *CatchUp:
+		c.table.queueMessage(m.Conn, &CaughtUp{m.Round})
 	}
 }

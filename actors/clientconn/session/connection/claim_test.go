@@ -1,0 +1,73 @@
+package connection
+
+import (
+	"testing"
+
+	"troupe/actors/data/tree/responder"
+	"troupe/cluster/sessions"
+	"troupe/wire"
+)
+
+// reconnecting returns a connection whose client has asked for a session. Only a member of an ensemble has leases.
+func reconnecting(t *testing.T, id wire.SessionID, inEnsemble bool, leader sessions.LeaderInfo) *harness {
+	r := newHarness(t)
+	if inEnsemble {
+		r.UseLease(sessions.NewLease(sessions.Unshared{}))
+	}
+	r.SetLeader(leader)
+	r.Connect(&wire.ConnectRequest{Session: id, Password: []byte("secret")}, ServeAll, r.now, nil)
+	return r
+}
+
+func TestClaim_ReadsOfAResumedSessionWaitForItsEarlierWrites(t *testing.T) {
+	const attached = "session 7 for 2000 ms"
+	for name, c := range map[string]struct {
+		inEnsemble, isLocal bool
+		leader              sessions.LeaderInfo
+		want                []string
+	}{
+		"in an ensemble":           {inEnsemble: true, want: []string{attached, "order 0", "tree 1 after 1 as 1"}},
+		"a local session":          {inEnsemble: true, isLocal: true, want: []string{attached, "sync 0"}},
+		"a standalone server":      {want: []string{attached, "sync 0"}},
+		"under a ZooKeeper leader": {inEnsemble: true, leader: sessions.LeaderInfo{IsZooKeeper: true}, want: []string{attached, "tree 1 after 0 as 1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := reconnecting(t, 7, c.inEnsemble, c.leader)
+			r.OnSessionVerified(&responder.ConnectResult{}, nil)
+			r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 3, IsLocalSession: c.isLocal}, nil)
+			r.ask(1, read)
+			r.expect(c.want...)
+		})
+	}
+}
+
+func TestClaim_IsResubmitted(t *testing.T) {
+	r := reconnecting(t, 7, true, sessions.LeaderInfo{})
+	r.OnSessionVerified(&responder.ConnectResult{}, nil)
+	r.AttachSession(&responder.Attached{Session: 7, Generation: 3}, nil)
+	r.loseLeader()
+	r.findLeader(0)
+	if claim := r.do[0].(*sessions.Submit).Requests[0]; !claim.IsSessionClaim() || claim.Session != 7 || claim.SessionGeneration != 3 {
+		t.Errorf("got %+v, want the claim of session 7, with generation 3", claim)
+	}
+}
+
+func TestClaim_ALocalSessionOfAnotherServerIsAbandonedBeforeItsClientIsTold(t *testing.T) {
+	notFound := &responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}
+	for _, hasLocalSessions := range []bool{false, true} {
+		r := reconnecting(t, 1<<15, true, sessions.LeaderInfo{})
+		r.limits.LocalSessions = hasLocalSessions
+		r.do = r.OnSessionVerified(notFound, nil)
+		if hasLocalSessions {
+			r.do = r.OnSessionRefused(nil)
+		}
+		if notice := r.do[0].(*sessions.Submit).Requests[0]; !notice.AbandonsSession([]byte("secret")) || notice.AbandonsSession([]byte("guess")) {
+			t.Errorf("got %+v, want a notice with the client's password", notice)
+		}
+		r.expect("order 0", "recheck 32768")
+	}
+
+	r := reconnecting(t, 7, true, sessions.LeaderInfo{}) // an expired global session costs no record
+	r.do = r.OnSessionVerified(notFound, nil)
+	r.expect("recheck 7")
+}
