@@ -2,6 +2,7 @@ package servercmd
 
 import (
 	"io"
+	"slices"
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/events"
@@ -39,11 +40,17 @@ func warnIfRootIsClaimable(cfg *config.Config, acls *logreplay.ACLSummary, errs 
 }
 
 func announceAdmission(cfg *config.Config, errs io.Writer) {
-	if key := cfg.KeyRequiringAuth(); key != "" && cfg.Admin.Enabled {
+	switch key, schemes := cfg.KeyRequiringAuth(), cfg.Secure.Login.Required; {
+	case key == "":
+	case cfg.Admin.Enabled:
 		output.Warnf(errs, "because of %s, the admin server and the console now give only the public endpoints, without znode names, "+
 			"to a caller whom the client port would refuse, such as a digest user or a certificate where SASL is required, or a password "+
 			"without a required certificate. Administrators and the certificates of admin.needClientAuth keep their rights: "+
 			"see 'troupe help access-control'", key)
+	case len(schemes) > 0 && !slices.Contains(schemes, "ip"): // the local socket remains, which asks for no certificate
+		output.Warnf(errs, "because of %s, a command such as 'troupe reload --auth' is now refused if the client port would refuse "+
+			"its credentials, such as those of a digest user where SASL is required. Administrators keep their rights, "+
+			"and so do root and the server's user if they pass no credentials: see 'troupe help access-control'", key)
 	}
 	if cfg.Secure.ClientNames && cfg.Secure.ReverseLookup {
 		output.Warnf(errs, "a client certificate that matches only the reverse DNS name of the client's address is now refused, "+

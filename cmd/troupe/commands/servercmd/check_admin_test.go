@@ -51,8 +51,17 @@ func TestCheckAdminAccess_ReportsWhatTheConfigurationImplies(t *testing.T) {
 		data      logreplay.VerifyResult
 		want      string // "" for no output
 	}{
-		"an upgrade without protection":   {change: expose, isUpgrade: true},
-		"an upgrade with required SASL":   {change: requireSASL, isUpgrade: true, want: admission},
+		"an upgrade without protection": {change: expose, isUpgrade: true},
+		"an upgrade with required SASL": {change: requireSASL, isUpgrade: true, want: admission},
+		"no admin port, and required SASL": {isUpgrade: true, want: "troupe reload --auth", change: func(c *config.Config) {
+			requireSASL(c)
+			c.Admin.Enabled = false
+		}},
+		"no admin port, and certificates": {isUpgrade: true, change: func(c *config.Config) {
+			c.Admin.Enabled = false
+			c.Secure.Only = true
+			c.Secure.ClientAuth = tls.RequireAndVerifyClientCert
+		}},
 		"a new server with required SASL": {change: requireSASL},
 		"an upgrade with reverse lookups": {change: checkNames, isUpgrade: true, want: reverseName},
 		"large data":                      {change: expose, data: logreplay.VerifyResult{NotVerified: []string{"the tree"}}, want: "can claim the root znode"},
