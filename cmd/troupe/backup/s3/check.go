@@ -1,7 +1,10 @@
 package s3
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -12,6 +15,9 @@ import (
 func Check(env Environment, o Options) (changes []string, refusal error) {
 	p, err := loadProfile(env)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.checkIgnoredSettings(o); err != nil {
 		return nil, err
 	}
 	if env.first("AWS_PROFILE") == "" && p.name != "default" {
@@ -34,6 +40,31 @@ func Check(env Environment, o Options) (changes []string, refusal error) {
 		}
 	}
 	return changes, nil
+}
+
+// CheckComplete returns an error if an environment lacks credentials or a usable endpoint. Unlike Check, it is only for an
+// environment that is known to be a backup's, with that backup's options.
+func CheckComplete(env Environment, o Options) error {
+	p, err := loadProfile(env)
+	if err != nil {
+		return err
+	}
+	if _, _, err := endpointOf(o, p); err != nil {
+		return err
+	}
+	switch kind, err := chooseSource(o, p); {
+	case err != nil:
+		return err
+	case kind == fromProfile:
+		if err := p.checkCredentials(o); err != nil {
+			return fmt.Errorf("%v: %w", p, err)
+		}
+	case kind == fromWebIdentity:
+		if _, err := os.Stat(env.first("AWS_WEB_IDENTITY_TOKEN_FILE")); errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("AWS_WEB_IDENTITY_TOKEN_FILE: %w", err)
+		}
+	}
+	return nil
 }
 
 func (p profile) checkOrigin(o Options) error {

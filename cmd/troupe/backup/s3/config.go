@@ -35,10 +35,18 @@ const (
 	maxAttempts = 5
 )
 
-// Options enable S3 client features that are off by default for security.
+// Options enable S3 client features that are off by default for security, and say where warnings go.
 type Options struct {
 	AllowHTTP             bool // allow a remote endpoint, of the store or of container credentials, without TLS
 	AllowInstanceMetadata bool // allow credentials from EC2's instance metadata service
+	// Warn, if set, is told of the problems that fail no request.
+	Warn func(message string)
+}
+
+func (o Options) warnf(format string, args ...any) {
+	if o.Warn != nil {
+		o.Warn(fmt.Sprintf(format, args...))
+	}
 }
 
 // IsURL reports whether a location starts with s3://.
@@ -65,6 +73,9 @@ func Open(location string, o Options) (*Bucket, error) {
 	}
 	p, err := loadProfile(os.Getenv)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.checkIgnoredSettings(o); err != nil {
 		return nil, err
 	}
 	endpoint, region, err := endpointOf(o, p)

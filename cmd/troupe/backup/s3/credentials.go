@@ -15,8 +15,12 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// undatedLifetime is how long credentials without an expiry are reused, since they may be rotated at any time.
-const undatedLifetime = time.Minute
+const (
+	// undatedLifetime is how long credentials without an expiry are reused, since they may be rotated at any time.
+	undatedLifetime = time.Minute
+	// renewalRetryInterval is how long credentials that are still valid are reused after their renewal has failed.
+	renewalRetryInterval = time.Minute
+)
 
 // provider gives the MinIO client the credentials of one source. It never falls back to another source, so that a mistake
 // is reported instead of changing the identity. The client serializes its calls.
@@ -25,38 +29,71 @@ type provider struct {
 	source  atomic.Value            // a string that names the source in errors; it changes if the profile is edited
 	fetch   aws.CredentialsProvider // asks the source each time
 	secrets secrets
+	options Options
+	latest  atomic.Pointer[aws.Credentials] // what the source has last returned, unless the store has rejected it
 }
 
-// newProvider chooses the first source that is configured, in the order of AWS's SDKs.
-func newProvider(o Options, p profile, bundle caBundle) (*provider, error) {
-	v := new(provider)
-	sdk := sdk{options: o, profile: p, bundle: bundle, secrets: &v.secrets}
-	var err error
-	switch keys := keysInEnvironment(); {
+// sourceKind is a source of credentials.
+type sourceKind int
+
+const (
+	fromKeys sourceKind = iota
+	fromWebIdentity
+	fromProfile
+	fromContainerPath
+	fromContainerURI
+	fromInstance
+)
+
+// chooseSource returns the first source that is configured, in the order of AWS's SDKs.
+func chooseSource(o Options, p profile) (sourceKind, error) {
+	switch keys := p.env.keys(); {
 	case keys.HasKeys():
-		v.source.Store("AWS_ACCESS_KEY_ID")
-		v.fetch = fixed(keys)
+		return fromKeys, nil
 	case keys.AccessKeyID != "" || keys.SecretAccessKey != "":
-		return nil, errors.New("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither")
-	case firstEnv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
+		return 0, errors.New("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither")
+	case p.env.first("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
+		return fromWebIdentity, nil
+	case p.isSourceOfCredentials():
+		return fromProfile, nil
+	case p.env.first("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
+		return fromContainerPath, nil
+	case p.env.first("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
+		return fromContainerURI, nil
+	case o.AllowInstanceMetadata:
+		return fromInstance, nil
+	}
+	return 0, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
+		"AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
+}
+
+func newProvider(o Options, p profile, bundle caBundle) (*provider, error) {
+	kind, err := chooseSource(o, p)
+	if err != nil {
+		return nil, err
+	}
+	v := &provider{Expiry: credentials.Expiry{CurrentTime: time.Now}, options: o}
+	sdk := sdk{options: o, profile: p, bundle: bundle, secrets: &v.secrets}
+	switch kind {
+	case fromKeys:
+		v.source.Store("AWS_ACCESS_KEY_ID")
+		v.fetch = fixed(p.env.keys())
+	case fromWebIdentity:
 		v.source.Store("the web identity in AWS_WEB_IDENTITY_TOKEN_FILE")
 		v.fetch = sdk.webIdentity()
-	case p.isSourceOfCredentials():
+	case fromProfile:
 		v.source.Store(p.String())
 		v.fetch = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) { return v.fetchFromProfile(ctx, sdk) })
 		err = p.checkCredentials(o)
-	case firstEnv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "":
+	case fromContainerPath:
 		v.source.Store("the container's AWS_CONTAINER_CREDENTIALS_RELATIVE_URI")
 		v.fetch, err = sdk.resolve()
-	case firstEnv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
+	case fromContainerURI:
 		v.source.Store("the container's AWS_CONTAINER_CREDENTIALS_FULL_URI")
 		v.fetch, err = sdk.container()
-	case o.AllowInstanceMetadata:
+	case fromInstance:
 		v.source.Store("EC2 instance metadata")
 		v.fetch, err = sdk.resolve()
-	default:
-		return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
-			"AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
 	}
 	if err != nil {
 		return nil, v.failure(err)
@@ -64,12 +101,12 @@ func newProvider(o Options, p profile, bundle caBundle) (*provider, error) {
 	return v, nil
 }
 
-// keysInEnvironment trims the keys, unlike the SDK, because a Kubernetes Secret often ends with a newline.
-func keysInEnvironment() aws.Credentials {
+// keys trims the keys, unlike the SDK, because a Kubernetes Secret often ends with a newline.
+func (e Environment) keys() aws.Credentials {
 	return aws.Credentials{
-		AccessKeyID:     firstEnv("AWS_ACCESS_KEY_ID"),
-		SecretAccessKey: firstEnv("AWS_SECRET_ACCESS_KEY"),
-		SessionToken:    firstEnv("AWS_SESSION_TOKEN"),
+		AccessKeyID:     e.first("AWS_ACCESS_KEY_ID"),
+		SecretAccessKey: e.first("AWS_SECRET_ACCESS_KEY"),
+		SessionToken:    e.first("AWS_SESSION_TOKEN"),
 	}
 }
 
@@ -129,18 +166,9 @@ func (v *provider) RetrieveWithCredContext(cc *credentials.CredContext) (credent
 	if cc != nil && cc.Context != nil {
 		ctx = cc.Context
 	}
-	c, err := v.secrets.recording(v.fetch).Retrieve(ctx)
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return credentials.Value{}, ctx.Err()
-	case err != nil:
-		return credentials.Value{}, v.failure(err)
-	case !c.HasKeys(): // the client would send the request without a signature
-		return credentials.Value{}, v.failure(errors.New("the answer has no keys"))
-	case !c.CanExpire:
-		v.SetExpiration(time.Now().Add(undatedLifetime), 0)
-	default:
-		v.SetExpiration(c.Expires, credentials.DefaultExpiryWindow) // after four fifths of the remaining time
+	c, err := v.renew(ctx)
+	if err != nil {
+		return credentials.Value{}, err
 	}
 	return credentials.Value{
 		AccessKeyID:     c.AccessKeyID,
@@ -148,6 +176,36 @@ func (v *provider) RetrieveWithCredContext(cc *credentials.CredContext) (credent
 		SessionToken:    c.SessionToken,
 		SignerType:      credentials.SignatureV4,
 	}, nil
+}
+
+// renew asks the source, and sets the time of the next renewal.
+func (v *provider) renew(ctx context.Context) (aws.Credentials, error) {
+	c, err := v.secrets.recording(v.fetch).Retrieve(ctx)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return aws.Credentials{}, ctx.Err()
+	case err != nil:
+		return v.keepLatest(v.failure(err))
+	case !c.HasKeys(): // the client would send the request without a signature
+		return v.keepLatest(v.failure(errors.New("the answer has no keys")))
+	case !c.CanExpire:
+		v.SetExpiration(time.Now().Add(undatedLifetime), 0)
+	default:
+		v.SetExpiration(c.Expires, credentials.DefaultExpiryWindow) // after four fifths of the remaining time
+	}
+	v.latest.Store(&c)
+	return c, nil
+}
+
+// keepLatest returns the latest credentials if they are known to be valid still, and otherwise the renewal's failure.
+func (v *provider) keepLatest(failure error) (aws.Credentials, error) {
+	c, now := v.latest.Load(), v.CurrentTime()
+	if c == nil || !c.CanExpire || !now.Before(c.Expires) {
+		return aws.Credentials{}, failure
+	}
+	v.SetExpiration(now.Add(min(renewalRetryInterval, c.Expires.Sub(now))), 0)
+	v.options.warnf("%v. The previous credentials stay in use, and are valid until %s", failure, c.Expires.UTC().Format(time.RFC3339))
+	return *c, nil
 }
 
 // Retrieve implements credentials.Provider.

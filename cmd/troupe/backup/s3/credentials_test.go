@@ -69,6 +69,14 @@ var workingSetups = map[string]struct {
 		credentials: "\ufeff[base]\r\n" + keys("BASE")}, "BASE+backup"},
 	"comments and nested settings": {setup{config: "# a\n[default] ; b\n  ; c\ns3 =\n  addressing_style = path\n" + keys("FILE")}, "FILE"},
 
+	"a quoted profile":     {setup{env: []string{"AWS_PROFILE=night backup"}, config: "[profile 'night backup'] # it's [new]\r\n" + keys("P")}, "P"},
+	"a quoted apostrophe":  {setup{env: []string{"AWS_PROFILE=bob's backup"}, config: `[profile 'bob'"'"'s backup']` + "\n" + keys("P")}, "P"},
+	"a quoted source":      {setup{config: "[default]\n" + role + "source_profile = a b\n[ profile \"a b\" ]\n" + keys("BASE")}, "BASE+backup"},
+	"a quoted SSO session": {setup{config: "[default]\n" + ssoRole + "sso_session = My Company\n[sso-session 'My Company']\n" + ssoPortal}, "SSO-cached"},
+	"quoted services": {setup{env: []string{"AWS_ENDPOINT_URL"},
+		config: "[default]\nservices = my own\n" + keys("FILE") + "[services 'my own']\ns3 =\n  endpoint_url = MOCK\n"}, "FILE"},
+	"a quoted comment sign": {setup{config: "[default]\n" + keys("FILE") + "[profile 'team #1']\n" + keys("OTHER")}, "FILE"},
+
 	"the CLI's retry mode": {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},
 	"invalid tuning": {setup{config: "[default]\nmax_attempts =\ndefaults_mode = x\nrequest_checksum_calculation = x\ndisable_request_compression = x\n" +
 		role + "source_profile = default\n" + keys("BASE")}, "BASE+backup"},
@@ -282,6 +290,59 @@ func TestCredentials_AreRenewedBeforeTheyExpire(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCredentials_OutlastAFailedRenewalWhileTheyAreValid(t *testing.T) {
+	for service, s := range map[string]setup{
+		"sts":       {config: roleFromBase + keys("BASE")},
+		"sso":       {config: "[default]\n" + ssoSession("valid")},
+		"container": {env: []string{withContainer}},
+		"metadata":  {metadata: true},
+	} {
+		t.Run(service, func(t *testing.T) {
+			c := mock(t)
+			c.apply(s)
+			var warnings []string
+			b, err := Open("s3://bucket", Options{AllowInstanceMetadata: s.metadata, Warn: func(message string) { warnings = append(warnings, message) }})
+			if err != nil {
+				t.Fatal(err)
+			}
+			first, err := c.signer(b)
+			if err != nil {
+				t.Fatal(err)
+			}
+			issued := time.Now()
+			setAge := func(age time.Duration) { b.provider.CurrentTime = func() time.Time { return issued.Add(age) } }
+			c.change(func() { c.refusing = service })
+			for _, step := range []struct {
+				age      time.Duration
+				failures int
+			}{{age: 50 * time.Minute, failures: 1}, {age: 50*time.Minute + 30*time.Second, failures: 1}, {age: 59*time.Minute + 30*time.Second, failures: 2}} {
+				setAge(step.age)
+				if c.wantSigner(b, first); len(warnings) != step.failures {
+					t.Fatalf("after %v: got the warnings %q, want %d", step.age, warnings, step.failures)
+				}
+			}
+			c.wantError(errors.New(warnings[0]), "cannot get credentials", "valid until")
+
+			setAge(time.Hour + time.Second)
+			_, err = c.signer(b)
+			c.wantError(err, "cannot get credentials")
+			c.change(func() { c.refusing = "" })
+			c.wantSigner(b, first)
+		})
+	}
+}
+
+func TestCredentials_ThatTheStoreRejectsDoNotOutlastAFailedRenewal(t *testing.T) {
+	c := mock(t)
+	b := c.open(setup{config: roleFromBase + keys("BASE")})
+	c.change(func() { c.refusing, c.refusal = "store", "<Code>InvalidToken</Code>" })
+	_, err := c.signer(b)
+	c.wantError(err, "InvalidToken")
+	c.change(func() { c.refusing = "sts" })
+	_, err = c.signer(b)
+	c.wantError(err, "cannot get credentials")
 }
 
 func TestCredentials_FollowARewrittenFileButNeverFallBack(t *testing.T) {

@@ -71,6 +71,7 @@ func (b *Bucket) onErrorResponse(op operation, answer minio.ErrorResponse) error
 	case minio.AccessDenied:
 		return accessDeniedError(fmt.Sprintf("%s. Grant %s. The credentials are from %s", sentence, op.missingPermissions(answer.Message), b.provider.source.Load()))
 	case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired", "InvalidAccessKeyId", "SignatureDoesNotMatch":
+		b.provider.latest.Store(nil)
 		b.credentials.Expire()
 		return fmt.Errorf("%s. The credentials are from %s", sentence, b.provider.source.Load())
 	case "PermanentRedirect", minio.AuthorizationHeaderMalformed:

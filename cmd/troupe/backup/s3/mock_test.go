@@ -206,7 +206,7 @@ type setup struct {
 	metadata            bool     // --s3-instance-metadata
 }
 
-// apply also creates a web identity token, two SSO logins that are valid and two that have expired, and a credential
+// apply also creates a web identity token, three SSO logins that are valid and two that have expired, and a credential
 // process that puts its arguments into the access key id.
 func (c *cloud) apply(s setup) {
 	c.Helper()
@@ -230,6 +230,7 @@ echo '{"Version":1,"AccessKeyId":"'"$id"'","SecretAccessKey":"mock-secret-key","
 	c.write("token", secretKey+"-jwt")
 	c.logIn("valid", time.Hour, false)
 	c.logIn("https://start.invalid", time.Hour, false)
+	c.logIn("My Company", time.Hour, false)
 	c.logIn("refreshable", -time.Hour, true)
 	c.logIn("expired", -time.Hour, false)
 }

@@ -135,14 +135,17 @@ func (p profile) givenEndpoint(service string) (endpoint, setting string) {
 			return endpoint, variable
 		}
 	}
-	ignored := aws.ToBool(p.IgnoreConfiguredEndpoints)
-	if value := p.env.first("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
-		ignored = strings.EqualFold(value, "true")
-	}
-	if ignored {
+	if p.ignoresConfiguredEndpoints() {
 		return "", ""
 	}
 	return cmp.Or(p.Services.ServiceValues[service]["endpoint_url"], p.BaseEndpoint), "endpoint_url in " + p.configFile.path
+}
+
+func (p profile) ignoresConfiguredEndpoints() bool {
+	if value := p.env.first("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
+		return strings.EqualFold(value, "true")
+	}
+	return aws.ToBool(p.IgnoreConfiguredEndpoints)
 }
 
 func (p profile) disablesDualStack() bool {

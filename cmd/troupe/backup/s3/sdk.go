@@ -20,12 +20,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/ssocreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
-	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/aws-sdk-go-v2/service/sso"
 	"github.com/aws/aws-sdk-go-v2/service/ssooidc"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
-	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"golang.org/x/term"
 )
 
@@ -86,6 +84,8 @@ func (s sdk) loadOptions(env config.EnvConfig) []func(*config.LoadOptions) error
 		config.WithHTTPClient(s.httpClient(http.ProxyFromEnvironment)),
 		config.WithLogger(logging.Nop{}),
 		config.WithDefaultsMode(aws.DefaultsModeLegacy), // the mode "auto" asks the instance metadata service
+		// The SDK would report a container's credentials as expiring five minutes early.
+		config.WithCredentialsCacheOptions(func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 0 }),
 		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) { o.Client = s.metadataClient(env) }),
 		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = s.httpClient(nil) }),
 
@@ -144,7 +144,7 @@ var amazonRegion = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d$`)
 // endpoint_url only after it has set up these services' clients, so it would ask Amazon instead of the store's own STS.
 func (s sdk) endpoint(service string) *string {
 	given, _ := s.profile.givenEndpoint(service)
-	if u, err := url.Parse(given); given == "" || err == nil && s3utils.IsAmazonEndpoint(*u) { // Amazon S3 serves nothing else
+	if given == "" || isAmazons(given) { // Amazon S3 serves nothing else
 		return nil
 	}
 	return &given
@@ -178,17 +178,6 @@ func (s sdk) httpClient(proxy func(*http.Request) (*url.URL, error)) *awshttp.Bu
 		t.Proxy = proxy
 		t.TLSClientConfig.RootCAs = s.bundle.roots()
 		t.DisableKeepAlives = true
-	})
-}
-
-// metadataClient returns a client that the flag alone enables or disables.
-func (s sdk) metadataClient(env config.EnvConfig) *imds.Client {
-	return imds.NewFromConfig(aws.Config{HTTPClient: s.httpClient(nil), ConfigSources: []any{env, s.profile.SharedConfig}}, func(o *imds.Options) {
-		o.Endpoint = strings.TrimRight(strings.TrimSpace(o.Endpoint), "/")
-		o.ClientEnableState = imds.ClientDisabled
-		if s.options.AllowInstanceMetadata {
-			o.ClientEnableState = imds.ClientEnabled
-		}
 	})
 }
 

@@ -67,13 +67,27 @@ func (f *sharedFile) read() error {
 			return fmt.Errorf("it is malformed: line %d is neither [SECTION] nor KEY = VALUE", i+1)
 		}
 	}
-	f.text = defaultHeader.ReplaceAllString(maskCommands(decoded.Content), "${1}[default]")
+	f.text = sectionHeader.ReplaceAllStringFunc(maskCommands(decoded.Content), unquoteHeader)
+	f.text = defaultHeader.ReplaceAllString(f.text, "${1}[default]")
 	f.text = indentedIdentity.ReplaceAllString(f.text, "$1")
 	f.needsCopy = f.needsCopy || f.text != string(data)
 	return nil
 }
 
+// unquoteHeader removes the quotation marks with which the AWS CLI writes [profile 'night backup'], and which the SDK takes
+// for a part of the name. It masks comment signs, for which the SDK would add the section's settings to the previous one.
+func unquoteHeader(header string) string {
+	if quotedHeader.MatchString(header) {
+		header = quotation.ReplaceAllString(header, "$1$2")
+	}
+	return commentSign.ReplaceAllStringFunc(header, maskSyntax.Replace)
+}
+
 var (
+	sectionHeader = regexp.MustCompile(`(?m)^[ \t]*\[([^\]\n]*)\]`)
+	quotedHeader  = regexp.MustCompile(`^[ \t]*\[[ \t]*(?:profile|sso-session|services)[ \t]+['"]`)
+	quotation     = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
+	commentSign   = regexp.MustCompile(`[#;]`)
 	// defaultHeader matches the default profile's other name. If a file has both, the SDK drops the section [default].
 	defaultHeader = regexp.MustCompile(`(?m)^([ \t]*)\[profile[ \t]+default\]`)
 	// indentedIdentity matches an indented setting that decides the identity. None is ever nested, but the SDK would take

@@ -124,6 +124,11 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if every > 0 {
 		return f.runContinuously(cmd, every, id)
 	}
+	warnings := []string{}
+	f.store.Warn = func(message string) {
+		warnings = append(warnings, message)
+		output.Warnf(cmd.ErrOrStderr(), "%s", message)
+	}
 	f.options.Store, err = f.store.Open(cmd.Context(), f.options.Destination, cmd.ErrOrStderr())
 	if err != nil {
 		return err
@@ -132,9 +137,8 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	warnings := backupWarnings(done)
-	for _, w := range warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
+	for _, w := range backupWarnings(done) {
+		f.store.Warn(w)
 	}
 	if f.asJSON {
 		return output.PrintJSON(cmd.OutOrStdout(), backupJSON{
@@ -189,7 +193,7 @@ func (f *backupFlags) takeBackup(ctx context.Context, id *remote.Identity) (*bac
 }
 
 func backupWarnings(done *backup.Result) []string {
-	all := []string{}
+	var all []string
 	if done.RebuiltBecause != "" {
 		all = append(all, fmt.Sprintf("%s, so it was rebuilt from the backup's other files", done.RebuiltBecause))
 	}

@@ -51,6 +51,9 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 		}()
 	}
 	f.options.Interval = every
+	f.store.Warn = func(message string) {
+		log.Warn().Str("code", "backup_s3_warning").Str("reason", message).Msg("the backup's AWS settings or credentials need attention; backups continue")
+	}
 	open := func() (*backup.Store, error) { return f.store.Open(ctx, f.options.Destination, io.Discard) }
 	c.Run(ctx, f.options.Destination, open, func(ctx context.Context, store *backup.Store) (*backup.Result, error) {
 		f.options.Store = store

@@ -42,7 +42,7 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 	logIn := func() error {
 		return os.WriteFile(login, []byte(`{"Version":1,"AccessKeyId":"PROCESS","SecretAccessKey":"of the process"}`), 0o600)
 	}
-	profiles := fmt.Sprintf("[default]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = base\n"+
+	profiles := fmt.Sprintf("[default]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = base\nservices = gone\n"+
 		"[profile base]\ncredential_process = \"/bin/cat\" %q\n", login)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err := errors.Join(err, logIn(), os.WriteFile(config, []byte(profiles), 0o600)); err != nil {
@@ -75,6 +75,7 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = backups.Kill() }) // the process may have exited already
+	awaitLogged("[services gone]")           // only a warning, since the variables have the endpoints
 	awaitLogged("backup published")
 	if err := os.Remove(login); err != nil {
 		t.Fatal(err)

@@ -24,18 +24,22 @@ const backupUser, backupEnvFile = "troupe", "backup.env"
 // checkS3 announces the AWS settings that a backup refuses and, before an upgrade, those that will have another effect.
 func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
 	isUpgrade := events.WrittenBefore(cfg, awsSDKRelease)
-	announce := func(whose string, env s3.Environment, o s3.Options) {
+	announce := func(whose string, env s3.Environment, o s3.Options, isBackups bool) {
+		o.Warn = func(message string) { output.Warnf(r.errs, "for a backup to S3 with %s, %s", whose, message) }
 		changes, refusal := s3.Check(env, o)
+		if refusal == nil && isBackups {
+			refusal = s3.CheckComplete(env, o)
+		}
 		if refusal != nil {
 			output.Warnf(r.errs, "a backup to S3 with %s would fail: %v", whose, refusal)
 		}
 		if isUpgrade {
 			for _, change := range changes {
-				output.Warnf(r.errs, "for a backup to S3 with %s, %s", whose, change)
+				o.Warn(change)
 			}
 		}
 	}
-	announce("this shell's AWS settings", os.Getenv, s3.Options{AllowInstanceMetadata: true}) // its flags are not known
+	announce("this shell's AWS settings", os.Getenv, s3.Options{AllowInstanceMetadata: true}, false) // it may run no backup, or one with any flags
 
 	path := filepath.Join(filepath.Dir(configPath), backupEnvFile)
 	service, err := readBackupEnvironment(path)
@@ -44,7 +48,7 @@ func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
 		announce("the settings of "+path, func(name string) string { return service[name] }, s3.Options{
 			AllowHTTP:             strings.Contains(service["BACKUP_OPTIONS"], "--s3-allow-http"),
 			AllowInstanceMetadata: strings.Contains(service["BACKUP_OPTIONS"], "--s3-instance-metadata"),
-		})
+		}, true)
 	case err != nil && !errors.Is(err, fs.ErrNotExist) && isUpgrade:
 		fmt.Fprintf(r.out, "The backup service's AWS settings were not checked (%v). Run the check as root.\n", err)
 	}

@@ -33,8 +33,13 @@ func (f *Store) BindS3(cmd *cobra.Command) {
 }
 
 // Open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.
+// Its warnings go there too, unless Warn is set.
 func (f *Store) Open(ctx context.Context, location string, errs io.Writer) (*backup.Store, error) {
-	store, err := backup.Open(ctx, location, f.Options)
+	o := f.Options
+	if o.Warn == nil {
+		o.Warn = func(message string) { output.Warnf(errs, "%s", message) }
+	}
+	store, err := backup.Open(ctx, location, o)
 	if err != nil {
 		return nil, output.WithCode(output.InvalidConfig, err)
 	}
