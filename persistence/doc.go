@@ -26,6 +26,7 @@
 //	<dataDir>/troupe/restored          the backup or the recovery that the data descend from (metadata)
 //	<dataDir>/troupe/forced            the last forced recovery (metadata)
 //	<dataDir>/troupe/lost-writes       reports of committed writes that the ensemble has lost (metadata)
+//	<dataDir>/troupe/truncated         the latest records that were dropped as uncommitted (metadata)
 //	<dataDir>/troupe/dns-cache         the last DNS answers about the other servers (metadata)
 //	<dataDir>/troupe/followed          the state of a migration from Apache ZooKeeper (metadata)
 //	<dataDir>/troupe/repairs           the times of automatic repairs (quarantine.go)

@@ -24,6 +24,7 @@ type IncomingSnapshot struct {
 	complete         bool // all chunks have been received
 	received         int64
 	history          peermsg.EpochHistory
+	runs             peermsg.StandaloneRuns
 	quarantineSuffix string // suffix of the directory that keeps the replaced data; "" deletes them
 	mayBeActive      bool   // Finish may have activated the received snapshot, so Abort must not remove it
 }
@@ -95,6 +96,9 @@ func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 // SetHistory sets the tenure history of the log that Finish creates.
 func (in *IncomingSnapshot) SetHistory(h peermsg.EpochHistory) { in.history = h }
 
+// SetRuns sets the standalone runs of the log that Finish creates.
+func (in *IncomingSnapshot) SetRuns(runs peermsg.StandaloneRuns) { in.runs = runs }
+
 // History returns the history of SetHistory.
 func (in *IncomingSnapshot) History() peermsg.EpochHistory { return in.history }
 
@@ -109,7 +113,7 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 		return errors.New("cannot switch to a received snapshot: its last chunk is missing")
 	}
 	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current,
-		ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history}
+		ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history, Runs: in.runs}
 	if intact {
 		begin.Integrity = wal.LogIntact
 	}

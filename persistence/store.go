@@ -134,6 +134,11 @@ func (s *Store) SetQuorumRules(rules []string) error {
 	return s.writeLog(func(*openPair) error { return metadata.SetQuorumRules(filepath.Dir(s.home.data), s.home.files, rules) })
 }
 
+// SaveTruncated keeps a copy of records that are about to be dropped as uncommitted: see metadata.TruncatedFile.
+func (s *Store) SaveTruncated(tail []schema.Record) error {
+	return metadata.SaveTruncated(filepath.Dir(s.home.data), s.home.files, tail)
+}
+
 func (s *Store) writeLog(write func(*openPair) error) error {
 	return s.untilRepaired(func() (*openPair, error) {
 		s.writing.Lock()

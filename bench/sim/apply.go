@@ -117,7 +117,8 @@ func (n *node) snapshotChunkReceived(m *peermsg.SnapshotChunk) {
 	n.receiving = false
 	n.saveReplacedData()
 	n.adoptRecovery()
-	n.disk.enqueue(diskOp{kind: diskReplace, state: n.w.history.snapshotsInTransfer[m.JoinAttemptID], history: n.follower.LeaderHistory()})
+	n.disk.enqueue(diskOp{kind: diskReplace, state: n.w.history.snapshotsInTransfer[m.JoinAttemptID], history: n.follower.LeaderHistory(),
+		runs: n.follower.LeaderRuns()})
 }
 
 // checkpoint writes a checkpoint, and trims the log.

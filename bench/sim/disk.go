@@ -76,6 +76,7 @@ type diskOp struct {
 	markIntact bool
 	state      *state
 	history    peermsg.EpochHistory
+	runs       peermsg.StandaloneRuns
 	rules      []string
 }
 
@@ -91,6 +92,7 @@ const (
 	diskSetCommitted
 	diskResetEpochs
 	diskSetQuorumRules
+	diskSetRuns
 )
 
 // state is a checkpoint: an immutable tree, and its position in the log.
@@ -114,6 +116,7 @@ type disk struct {
 	accepted, current wire.Epoch
 	ensemble          string
 	history           peermsg.EpochHistory
+	runs              peermsg.StandaloneRuns
 	logIntact         bool
 	integrityStored   bool                  // until it is, logIntact says whether the log has records
 	quorumRules       []string              // the persisted rules (voters, groups and weights) by which quorums are counted
@@ -254,6 +257,9 @@ func (d *disk) makeDurable(o *diskOp) {
 		d.state, d.committed = o.state, o.state.zxid
 		d.log = simLog{trimmedZxid: o.state.zxid, trimmedHash: o.state.last.cumulativeHash}
 		d.history, d.node.diverged = o.history, false
+		d.runs = o.runs
+	case diskSetRuns:
+		d.runs = o.runs
 	case diskSetEpochHistory:
 		d.history = o.history
 	case diskSetQuorumRules:
@@ -265,6 +271,7 @@ func (d *disk) makeDurable(o *diskOp) {
 		next.ResetEpochs()
 		d.current = next.CurrentEpoch
 		d.history = next.History
+		d.runs = next.Runs
 		d.ensemble = next.ClusterID
 		d.logIntact = next.LogIntact
 		d.integrityStored = true
@@ -324,6 +331,13 @@ func (d *disk) notify(o *diskOp) {
 		d.node.stepRole(zab.CurrentEpochStored{Epoch: o.epoch})
 	case diskReplace:
 		d.node.restartFromSnapshot()
+	}
+}
+
+// noteCommitted stores the commit point without a sync, as the high watermark does. It draws no random numbers.
+func (d *disk) noteCommitted(z wire.Zxid) {
+	if last, _ := d.log.last(); len(d.queue) == 0 && !d.imported {
+		d.committed = max(d.committed, min(z, last))
 	}
 }
 

@@ -27,7 +27,7 @@ func (n *node) diskState() zab.DiskState {
 	last, _ := d.log.last()
 	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current,
 		LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
-		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers, Recovered: d.recovery != nil,
+		Runs: d.runs, ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers, Recovered: d.recovery != nil,
 		CountsByFile: n.tree != nil && n.servers().CountsByFile()}
 }
 
@@ -184,6 +184,10 @@ func (n *node) perform(f zab.Effect) {
 			n.w.checkEpochAccepted(n, f)
 		}
 		n.storeEpochHistory(f)
+	case zab.SetStandaloneRuns:
+		n.disk.enqueue(diskOp{kind: diskSetRuns, runs: f.Runs})
+	case zab.SaveTail:
+		n.saveTail(f.Records)
 	case zab.LogDiverged:
 		n.onLogDiverged(f)
 	case zab.PauseClients:

@@ -22,7 +22,6 @@ type lostWritesState struct {
 
 // onLogDiverged is called when a leader tells a server that its log has diverged.
 func (n *node) onLogDiverged(f zab.LogDiverged) {
-	n.logDiverged = true
 	n.w.checkDiverged(n, f)
 	if n.w.operatorState != nil { // elsewhere, checkDiverged knows whether a disk was rolled back
 		n.w.checkAlarm(n, "reports lost writes")

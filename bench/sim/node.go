@@ -113,7 +113,6 @@ type node struct {
 	configKey    *membership.Server // identifies the membership of activeConfig
 
 	machineConfig
-	logDiverged           bool                    // the leader has reported that this server's log has diverged
 	refusedBy             *node                   // the last server whose handshake with this one was rejected
 	winner                string                  // the address of the server that has fenced this one
 	duplicate             bool                    // this process is fenced, because another one has its id
@@ -279,7 +278,7 @@ func (d *disk) String() string {
 func (n *node) endIncarnation() {
 	n.tracef("dies")
 	n.disk.crash()
-	n.alive, n.started, n.logDiverged, n.winner, n.conflict, n.refusedBy = false, false, false, "", nil, nil
+	n.alive, n.started, n.winner, n.conflict, n.refusedBy = false, false, "", nil, nil
 	n.duplicate, n.startedBesideOriginal = false, false
 	n.incarnation++
 	n.roleID++
@@ -470,6 +469,9 @@ func (n *node) onTick() {
 	n.tickQueuedFor = 0
 	n.reportBacklogs()
 	n.stepRole(zab.Tick{Now: n.now()})
+	if n.serving && n.apacheConn == nil {
+		n.disk.noteCommitted(n.tree.AppliedZxid())
+	}
 	n.stepRole(n.memoryUsage())
 	n.tickSessions()
 	n.runAutopilot()

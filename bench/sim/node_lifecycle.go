@@ -92,7 +92,12 @@ func (n *node) StopRole(f lifecycle.StopRole) {
 func (n *node) Send(f zab.Send) { n.send(f.To, f.Message) }
 
 // CloseLinksAndStop implements lifecycle.Host.
-func (n *node) CloseLinksAndStop() { n.disk.whenIdle(func() { n.crash(false) }) }
+func (n *node) CloseLinksAndStop() {
+	n.disk.whenIdle(func() {
+		n.disk.noteCommitted(n.tree.AppliedZxid())
+		n.crash(false)
+	})
+}
 
 // ReportUnresolvedDigestMismatch implements lifecycle.Host.
 func (n *node) ReportUnresolvedDigestMismatch(string) { n.w.result.DigestMismatchHalts = 1 }

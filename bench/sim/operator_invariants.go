@@ -9,6 +9,7 @@ import (
 
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -28,8 +29,9 @@ type ackedWrites struct {
 	writes                   int
 	acked                    map[string]time.Duration // the time of each write's acknowledgement, by its znode's name
 	firstMistake             time.Duration
-	quarantined              []disk // data that a server or a remedy has moved aside
-	lastLeader, formerLeader string // the last two leaders that have acknowledged writes, by address and leadership
+	quarantined              []disk   // data that a server or a remedy has moved aside
+	savedTails               []string // the writes among the records that a server has dropped as uncommitted
+	lastLeader, formerLeader string   // the last two leaders that have acknowledged writes, by address and leadership
 }
 
 // write submits a write to every serving leader, twice a second.
@@ -216,6 +218,9 @@ func (w *world) copies(committed bool) map[string]bool {
 		}
 		maps.Copy(all, d.writes(upTo))
 	}
+	for _, name := range w.savedTails {
+		all[name] = all[name] || !committed
+	}
 	return all
 }
 
@@ -230,8 +235,18 @@ func (w *world) forgetDestroyedWrites() {
 // saveReplacedData keeps a copy of a server's data before the leader's snapshot replaces them, in the cases in which a
 // real server does.
 func (n *node) saveReplacedData() {
-	if p := n.position(); n.w.operatorState != nil && (n.logDiverged || p.MayHoldOnlyCopyOfWrites()) && n.w.o.PlantedBug != DiscardDivergedData {
+	if n.w.operatorState != nil && n.follower.ReplacedDataCopy() != zab.NoCopy && n.w.o.PlantedBug != DiscardDivergedData {
 		n.w.quarantined = append(n.w.quarantined, *n.disk)
+	}
+}
+
+// saveTail performs zab.SaveTail.
+func (n *node) saveTail(tail []schema.Record) {
+	if n.w.operatorState == nil {
+		return
+	}
+	for i := range tail {
+		n.w.savedTails = append(n.w.savedTails, written(&tail[i]))
 	}
 }
 

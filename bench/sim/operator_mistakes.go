@@ -152,7 +152,8 @@ func (w *world) makeMistake(m OperatorError) {
 // restoreEnsemble restores the backup on all servers. If empty is true, their disks are replaced first.
 func (w *world) restoreEnsemble(empty bool) {
 	w.restoreBackup(w.servers(), empty)
-	w.restoring = nil
+	// A restore in place keeps a server's id, but one that an earlier restore has left without an id still has to bootstrap.
+	w.restoring = slices.DeleteFunc(w.servers(), func(n *node) bool { return !n.selfManaged || n.hasMemberID() })
 	if !empty || !w.nodes[0].selfManaged {
 		return
 	}

@@ -137,8 +137,10 @@ func (n *node) followRemedy() bool {
 		w.moveDataAndRejoin(n, false)
 	case lifecycle.DuplicateID:
 		n.stopCopy()
-	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
+	case lifecycle.NoQuorum, lifecycle.LeaderUnreachable:
 		return w.startOthers() || n.resolveRefusal()
+	case lifecycle.NotMember:
+		return w.startOthers() || n.resolveRefusal() || n.leaveOrRejoin()
 	case lifecycle.StaleConfig:
 		return w.startOthers() || n.needsRecovery() || n.resolveRefusal() || n.restartIfLost(d.Address)
 	case lifecycle.QuorumDataLost:
@@ -154,12 +156,7 @@ func (n *node) followRemedy() bool {
 			}
 		}
 	case lifecycle.Removed:
-		if n.selfManaged {
-			w.moveDataAndRejoin(n, false)
-		} else {
-			w.stop(n)
-			n.decommissioned = true
-		}
+		return n.leaveOrRejoin()
 	case lifecycle.StandaloneDataRejected:
 		w.moveDataAndRejoin(n, false)
 	case lifecycle.LogsDiverged, lifecycle.DigestMismatch:
@@ -177,11 +174,22 @@ func (n *node) followRemedy() bool {
 	return true
 }
 
+// leaveOrRejoin follows the advice to a server that is not a member.
+func (n *node) leaveOrRejoin() bool {
+	if n.selfManaged {
+		n.w.moveDataAndRejoin(n, false)
+	} else {
+		n.w.stop(n)
+		n.decommissioned = true
+	}
+	return true
+}
+
 func (n *node) followBootstrapRemedy() bool {
 	w := n.w
 	switch n.waitCause.Cause {
 	case bootstrap.PeersUnreachable:
-		return w.startOthers() || n.forgetStopped()
+		return w.startOthers() || n.stopLeftoverCaller() || n.forgetStopped()
 	case bootstrap.JoinPending:
 		return w.startOthers()
 	case bootstrap.MembersUnreachable:
@@ -241,6 +249,18 @@ func (w *world) startOthers() (some bool) {
 		}
 	}
 	return some
+}
+
+// stopLeftoverCaller stops a copy that probes this server, and announces an address at which it does not run. It reports
+// whether there was one.
+func (n *node) stopLeftoverCaller() bool {
+	for _, o := range n.w.nodes {
+		if o.alive && o.isClone && o.believedAddress != o.address() && slices.Contains(n.waitCause.Addresses, o.believedAddress) {
+			n.w.stop(o)
+			return true
+		}
+	}
+	return false
 }
 
 // forgetStopped removes the stopped servers from DNS, and restarts this server so that it forgets which members have

@@ -11,6 +11,7 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/cluster/restore"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // RecoveryPlan describes a disaster and its recovery. The servers fail one by one under a writer, so their disks differ.
@@ -162,6 +163,9 @@ func (n *node) recover(again bool) {
 	found := restore.Disk{ServerID: n.id, ClusterID: old.ensemble, LogIntact: old.logIntact, Members: old.lastMembers, Rules: old.quorumRules,
 		Recovery: old.recovery.WithPending(old.imported)}
 	found.LastZxid, _ = old.log.last()
+	n.computeFingerprint()
+	found.Log = peermsg.RecoveredLog{EpochHistory: old.history.ValidUpToEpoch(max(old.current, found.LastZxid.Epoch())), Runs: old.runs,
+		CommittedZxid: old.committed, LastRecordHash: n.fingerprint.LastRecordHash}
 	if old.memberState.Config != "" {
 		found.ServerID = old.memberState.ServerID
 		found.Rules = n.w.parse(old.memberState.Config).QuorumConfig().Rules()
@@ -187,6 +191,7 @@ func (n *node) recover(again bool) {
 	d.unverified = true
 	d.history = restore.History(last.Epoch())
 	d.recovery = q.Record(found)
+	d.lostWrites = old.lostWrites
 	n.w.summarize("%v is recovered at %v", n, last)
 	n.install(*d)
 }

@@ -59,6 +59,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	f.Restored = d.restore.ID != ""
 	f.RoleMayBeStale = n.stuck != nil && n.stuck.roleMayBeStale
 	f.Recovery = d.recovery.WithPending(d.imported)
+	f.Runs = n.announcedRuns()
 	f.LostWrites = d.lostWrites
 	f.CommittedAddresses = n.activeView().CommittedAddresses()
 	f.StandaloneLog = n.fingerprint
@@ -195,10 +196,12 @@ func (n *node) hello() peermsg.Hello {
 	f.LastZxid, _ = d.log.last()
 	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore, StaticMembership: !n.selfManaged}
 	h.File.HasStoredRules = n.view.Quorum.HasStoredRules()
-	h.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: f.LastZxid, EpochHistory: d.history, Recovery: d.recovery.WithPending(d.imported)}
+	h.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: f.LastZxid, EpochHistory: d.history, Runs: n.announcedRuns(),
+		Recovery: d.recovery.WithPending(d.imported)}
 	if d.ensemble == "" && f.LastZxid == n.fingerprint.Zxid {
 		h.SplitBrainInfo.StandaloneLog = n.fingerprint
 	}
+	h.SplitBrainInfo.ComparesFrom = d.log.trimmedZxid + 1
 	if d.logIntact && f.LastZxid != 0 {
 		h.StoredData = peermsg.DataSummary{ClusterID: d.ensemble, LastZxid: f.LastZxid}
 	}
@@ -213,6 +216,14 @@ func (n *node) computeFingerprint() {
 		n.fingerprint = peermsg.LogFingerprint{Zxid: last, FirstRecordHash: n.recordHash(wire.MakeZxid(d.history.Import().First, 1)),
 			LastRecordHash: n.recordHash(last)}
 	}
+}
+
+// announcedRuns returns the standalone runs of the log.
+func (n *node) announcedRuns() peermsg.StandaloneRuns {
+	if n.w.o.PlantedBug == AssumeEqualZxidsMeanEqualTrees {
+		return peermsg.StandaloneRuns{{First: 1, ID: 1}}
+	}
+	return n.disk.runs
 }
 
 func (n *node) recordHash(z wire.Zxid) uint64 {
@@ -235,6 +246,7 @@ func (n *node) checkPeer(o *node) handshake.Verdict {
 	}}
 	own.RecordHash = func(z wire.Zxid) (uint64, error) { return n.recordHash(z), nil }
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
+	own.Hello.SplitBrainInfo.ComparesFrom = 0
 	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people
 	return verdict
 }

@@ -41,7 +41,7 @@ const (
 	UnrelatedData             // both have data, and neither history includes the other
 	ClusterIDMismatch         // the cluster ids differ
 	RecoveryConflict          // one server was recovered; the other has data that are not part of that recovery
-	Forked                    // both have the same standalone data up to some record, and other records since
+	Forked                    // both have standalone data, and neither is known to contain the other
 	Unreadable                // this server cannot read its log to compare it
 )
 

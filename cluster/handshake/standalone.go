@@ -13,58 +13,67 @@ import (
 // same zxids. Suppose that a clone is made at 0x5 and boots. It expires the copied sessions up to 0x9, while the original
 // takes writes up to 0x7. The clone's log is longer, and yet lacks those writes.
 //
-// Invariant: of two linked servers, the one with a standalone log has a prefix of the other's log, or the other way round,
-// as far as the records that neither has trimmed can tell.
+// Invariant: of two linked servers with standalone logs, one log contains the other. A member links to a standalone log unless
+// its history is known to lack that log; the learner's gate in package zab keeps a copy if that is unproven.
 
-// checkStandaloneLogs refuses a link if one server has standalone records that the other lacks, and the other has gone on.
+// checkStandaloneLogs refuses a link if one server has committed records alone that the other would discard.
 func checkStandaloneLogs(own LocalState, peer peermsg.Hello) (Verdict, error) {
-	unrelated := fmt.Errorf("one of servers %d and %d has standalone data that the other's ensemble lacks", own.Hello.Server, peer.Server)
-	if lacksStandaloneLog(own.Hello, peer) || lacksStandaloneLog(peer, own.Hello) {
-		return UnrelatedData, unrelated
-	}
-	isMember := own.Hello.ClusterID != ""
-	if peer.SplitBrainInfo == nil || isMember && !origin.FromHello(peer).IsStandalone() {
+	if own.Hello.SplitBrainInfo == nil || peer.SplitBrainInfo == nil {
 		return Accepted, nil
 	}
-	theirs := peer.SplitBrainInfo.StandaloneLog
-	if theirs.LastRecordHash == 0 {
-		return Accepted, nil
+	mine := logOf(own.Hello)
+	theirs := logOf(peer)
+	if end := theirs.Records.Fingerprint; theirs.IsStandalone && end.LastRecordHash != 0 {
+		var err error
+		if mine.Records.HashAtOthersEnd, err = own.RecordHash(end.Zxid); err != nil {
+			return Unreadable, fmt.Errorf("cannot compare the log with that of server %d: %w", peer.Server, err)
+		}
 	}
-	switch hash, err := own.RecordHash(theirs.Zxid); {
-	case err != nil:
-		return Unreadable, fmt.Errorf("cannot compare the log with that of server %d: %w", peer.Server, err)
-	case hash == 0, hash == theirs.LastRecordHash:
-		return Accepted, nil
-	case isMember:
-		return UnrelatedData, unrelated
+	switch {
+	case mine.IsStandalone && theirs.IsStandalone:
+		if origin.Compare(mine, theirs).MayLoseWrites() {
+			return Forked, fmt.Errorf("the standalone data of servers %d and %d differ", own.Hello.Server, peer.Server)
+		}
+	case wouldDiscard(mine, theirs), wouldDiscard(theirs, mine), beganApart(own.Hello, peer), beganApart(peer, own.Hello):
+		return UnrelatedData, fmt.Errorf("one of servers %d and %d has standalone data that the other's ensemble lacks", own.Hello.Server, peer.Server)
 	}
-	return Forked, fmt.Errorf("the standalone data of servers %d and %d differ", own.Hello.Server, peer.Server)
+	return Accepted, nil
 }
 
-// lacksStandaloneLog reports whether a member, a copy of one, or an import is known to lack what another server has of a standalone log. Both
-// servers come to the same result, so both can tell their operators.
-func lacksStandaloneLog(member, other peermsg.Hello) bool {
-	if member.SplitBrainInfo == nil || other.SplitBrainInfo == nil || origin.FromHello(member).IsStandalone() {
-		return false
+// logOf returns the log of a Hello's sender. Its commit point covers only what the server has committed alone: for the records of
+// a leader, Zab's quorums decide.
+func logOf(h peermsg.Hello) origin.Log {
+	l := origin.LogOf(*h.SplitBrainInfo)
+	l.IsStandalone = false
+	switch {
+	case h.ClusterID == node.ImportedClusterID && origin.IsStandaloneImport(l.History, l.LastZxid):
+		return l.At(l.LastZxid)
+	case origin.FromHello(h).IsStandalone() && l.WasWrittenAlone(l.LastZxid):
+		return l.AsStandalone()
 	}
+	return l.At(0)
+}
+
+// wouldDiscard reports whether a member, a copy of one, or an import is known to lack what another log has committed.
+func wouldDiscard(member, other origin.Log) bool {
+	return !member.IsStandalone && member.LastZxid != 0 && member.Continued().Find(other) == origin.Missing
+}
+
+// beganApart reports whether only one of two servers has a backup or an import. No election decides between that and live data.
+func beganApart(member, other peermsg.Hello) bool {
 	history := member.SplitBrainInfo.EpochHistory
-	last := other.StoredData.LastZxid
 	grewFromImport := history.Import().Number != 0
 	hasSameImport := grewFromImport && history.Import() == other.SplitBrainInfo.EpochHistory.Import()
 	switch {
-	case member.SplitBrainInfo.LastZxid == 0:
+	case member.SplitBrainInfo.LastZxid == 0, origin.FromHello(member).IsStandalone(), hasSameImport:
 		return false
 	case other.ClusterID == node.ImportedClusterID: // a backup of a standalone server has no record to compare
-		return grewFromImport && !hasSameImport && last.Epoch() == history.Import().First && other.Restore.ID != ""
-	case !origin.FromHello(other).IsStandalone():
-		// A leader's snapshot has no cluster id yet, and epoch 0 has no tenure unless the data were imported.
-		isCopyOfImport := other.ClusterID == "" && other.SplitBrainInfo.LastZxid != 0 && other.SplitBrainInfo.EpochHistory.TenureID(0) != 0
-		neverImported := member.ClusterID != "" && !strings.HasPrefix(member.ClusterID, node.ImportedClusterID) && history.TenureID(0) == 0
-		return isCopyOfImport && neverImported
-	case member.ClusterID == node.ImportedClusterID && !hasSameImport: // no election decides between an import and live data
-		return true
+		return grewFromImport && other.StoredData.LastZxid.Epoch() == history.Import().First && other.Restore.ID != ""
+	case origin.FromHello(other).IsStandalone():
+		return member.ClusterID == node.ImportedClusterID
 	}
-	writer := history.TenureID(last.Epoch())
-	hasOtherWriter := writer != 0 && writer != other.SplitBrainInfo.EpochHistory.TenureID(last.Epoch())
-	return hasOtherWriter || history.WasDiscardedByLaterLeader(last)
+	// A leader's snapshot has no cluster id yet, and epoch 0 has no tenure unless the data were imported.
+	isCopyOfImport := other.ClusterID == "" && other.SplitBrainInfo.LastZxid != 0 && other.SplitBrainInfo.EpochHistory.TenureID(0) != 0
+	neverImported := member.ClusterID != "" && !strings.HasPrefix(member.ClusterID, node.ImportedClusterID) && history.TenureID(0) == 0
+	return isCopyOfImport && neverImported
 }

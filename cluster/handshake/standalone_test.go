@@ -24,28 +24,46 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 	backup := hello(node.ImportedClusterID, z(5), peermsg.EpochHistory{{First: 2, Number: 1}})
 	backup.Restore.ID = "backup"
 	grown := hello("zookeeper-e", wire.MakeZxid(3, 1), imported.AppendAfter(z(9), peermsg.LeaderTenure{First: 3, Number: 8}))
+	fromZooKeeper := hello("zookeeper-e", wire.MakeZxid(1, 1), peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 8}))
+	fromEnsemble := hello("zookeeper-e", wire.MakeZxid(3, 1), peermsg.EpochHistory{}.AppendAfter(z(9), peermsg.LeaderTenure{First: 3, Number: 8}))
+	comparing := standalone(z(9), 9)
+	comparing.SplitBrainInfo.ComparesFrom = z(5)
+	writtenBy := func(run uint64, h peermsg.Hello) peermsg.Hello {
+		h.SplitBrainInfo = new(*h.SplitBrainInfo)
+		h.SplitBrainInfo.Runs = peermsg.StandaloneRuns{}.Begin(z(0), run)
+		return h
+	}
 	const same, other, trimmed, unreadable = 1, 2, 0, 3
 	for name, c := range map[string]struct {
 		own, peer peermsg.Hello
 		hash      uint64 // of the own record at the end of the peer's log
 		want      Verdict
 	}{
-		"an older clone":                  {standalone(z(9), 9), standalone(z(5), same), same, Accepted},
-		"a fork":                          {standalone(z(9), 9), standalone(z(5), same), other, Forked},
-		"the record is trimmed":           {standalone(z(9), 9), standalone(z(5), same), trimmed, Accepted},
-		"the peer's record is trimmed":    {standalone(z(9), 9), standalone(z(5), trimmed), other, Accepted},
-		"the log is unreadable":           {standalone(z(9), 9), standalone(z(5), same), unreadable, Unreadable},
-		"a late clone":                    {grown, standalone(z(9), same), same, Accepted},
-		"a late fork":                     {grown, standalone(z(5), same), other, UnrelatedData},
-		"a late original":                 {grown, standalone(z(10), same), trimmed, UnrelatedData},
-		"which knows that too":            {standalone(z(10), same), grown, trimmed, UnrelatedData},
-		"a backup and live data":          {backup, standalone(z(5), same), trimmed, UnrelatedData},
-		"a copy of that backup":           {peermsg.Hello{SplitBrainInfo: backup.SplitBrainInfo}, standalone(z(5), same), trimmed, UnrelatedData},
-		"a copy of another backup":        {hello("e", z(9), nil), peermsg.Hello{SplitBrainInfo: hello("", 5, imported).SplitBrainInfo}, trimmed, UnrelatedData},
-		"a copy of the ensemble's own":    {grown, peermsg.Hello{SplitBrainInfo: hello("", z(5), imported).SplitBrainInfo}, trimmed, Accepted},
-		"a backup of the original":        {grown, backup, trimmed, UnrelatedData},
-		"the files that it once imported": {grown, hello(node.ImportedClusterID, wire.MakeZxid(1, 4), nil), trimmed, Accepted},
-		"grown, without a record yet":     {hello(node.ImportedClusterID, z(0), imported), standalone(z(0), trimmed), trimmed, Accepted},
+		"an older clone":                     {standalone(z(9), 9), standalone(z(5), same), same, Accepted},
+		"a fork":                             {standalone(z(9), 9), standalone(z(5), same), other, Forked},
+		"the record is trimmed":              {standalone(z(9), 9), standalone(z(5), same), trimmed, Forked},
+		"the peer's record is trimmed":       {standalone(z(9), 9), standalone(z(5), trimmed), other, Forked},
+		"a trimmed log of the same run":      {writtenBy(4, standalone(z(9), 9)), writtenBy(4, standalone(z(5), same)), trimmed, Accepted},
+		"a trimmed log of another run":       {writtenBy(4, standalone(z(9), 9)), writtenBy(5, standalone(z(5), same)), trimmed, Forked},
+		"the peer has the record to compare": {standalone(z(5), same), comparing, trimmed, Accepted},
+		"a late clone of an earlier release": {grown, standalone(z(5), same), trimmed, Accepted},
+		"a late fork of a trimmed log":       {writtenBy(4, grown), writtenBy(5, standalone(z(5), same)), trimmed, UnrelatedData},
+		"a late original from ZooKeeper":     {fromZooKeeper, hello(node.ImportedClusterID, 10, nil), trimmed, UnrelatedData},
+		"that one knows it too":              {hello(node.ImportedClusterID, 10, nil), fromZooKeeper, trimmed, UnrelatedData},
+		"a late clone from ZooKeeper":        {fromZooKeeper, hello(node.ImportedClusterID, 9, nil), trimmed, Accepted},
+		"a former leader's uncommitted tail": {fromEnsemble, hello(node.ImportedClusterID, z(10), nil), trimmed, Accepted},
+		"the log is unreadable":              {standalone(z(9), 9), standalone(z(5), same), unreadable, Unreadable},
+		"a late clone":                       {grown, standalone(z(9), same), same, Accepted},
+		"a late fork":                        {grown, standalone(z(5), same), other, UnrelatedData},
+		"a late original":                    {grown, standalone(z(10), same), trimmed, UnrelatedData},
+		"which knows that too":               {standalone(z(10), same), grown, trimmed, UnrelatedData},
+		"a backup and live data":             {backup, standalone(z(5), same), trimmed, UnrelatedData},
+		"a copy of that backup":              {peermsg.Hello{SplitBrainInfo: backup.SplitBrainInfo}, standalone(z(5), same), trimmed, UnrelatedData},
+		"a copy of another backup":           {hello("e", z(9), nil), peermsg.Hello{SplitBrainInfo: hello("", 5, imported).SplitBrainInfo}, trimmed, UnrelatedData},
+		"a copy of the ensemble's own":       {grown, peermsg.Hello{SplitBrainInfo: hello("", z(5), imported).SplitBrainInfo}, trimmed, Accepted},
+		"a backup of the original":           {grown, backup, trimmed, UnrelatedData},
+		"the files that it once imported":    {grown, hello(node.ImportedClusterID, wire.MakeZxid(1, 4), nil), trimmed, Accepted},
+		"grown, without a record yet":        {hello(node.ImportedClusterID, z(0), imported), standalone(z(0), trimmed), trimmed, Accepted},
 	} {
 		own := LocalState{Hello: c.own, MayIncludeStandaloneLog: func(wire.Zxid) bool { return true }, RecordHash: func(wire.Zxid) (uint64, error) {
 			if c.hash == unreadable {

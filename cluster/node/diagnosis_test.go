@@ -141,7 +141,7 @@ func TestDiagnose_SaysWhyAServerThatReachesAQuorumDoesNotServe(t *testing.T) {
 	fenced := func(o *outage) { o.Fence(Fence{}) }
 	stale := func(o *outage) { o.OnPeerLineage(o.state, with(grownLineage(), reconfiguredLater), true) }
 	otherData := func(o *outage) {
-		o.OnPeerLineage(standaloneState(), peermsg.SplitBrainInfo{Server: 2, StandaloneLog: peermsg.LogFingerprint{FirstRecordHash: 7}}, true)
+		o.OnPeerLineage(standaloneState(), peermsg.SplitBrainInfo{Server: 2, StandaloneLog: peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 7}}, true)
 	}
 	standalone := withDisk(zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5})
 	imported := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5, Imported: true})
@@ -221,7 +221,7 @@ func TestDiagnose_CallsAServerRemovedOnlyIfAnEnsembleServesWithoutIt(t *testing.
 
 func ranAlone(id wire.ServerID, hash uint64) func(*outage) {
 	return func(o *outage) {
-		o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, StandaloneLog: peermsg.LogFingerprint{Zxid: 5, FirstRecordHash: hash}}, false)
+		o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, StandaloneLog: peermsg.LogFingerprint{Zxid: 5, FirstRecordHash: hash, LastRecordHash: hash}}, false)
 		intactPeer(id)(o)
 	}
 }
@@ -231,6 +231,19 @@ func waits(cause origin.Cause, servers ...wire.ServerID) func(*outage) {
 }
 
 func allVotesCount(o *outage) { o.OnWaiting(election.Waiting{AllVotesCount: true}) }
+
+// While an ensemble serves, no side is left to choose: the advice must not make the operator empty its members.
+func TestDiagnose_AsksForAChoiceOnlyWhileNoEnsembleServes(t *testing.T) {
+	for serves, want := range map[bool]UnavailableCause{false: StandaloneDataDiffers, true: StandaloneDataRejected} {
+		m := New(Options{Self: self})
+		f := standaloneState()
+		m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: 2, StandaloneLog: peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 7}}, true)
+		m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: 1, ClusterID: "e", Serving: serves}, true)
+		if got := m.Diagnose(&zab.Position{Config: f.Config, LastZxid: 3}).UnavailableCause; got != want {
+			t.Errorf("the member serves: %t: the cause is %d, want %d", serves, got, want)
+		}
+	}
+}
 
 func TestDiagnose_UsesTheElectorsVerdict(t *testing.T) {
 	empty := withDisk(zab.DiskState{})

@@ -3,6 +3,7 @@ package node
 import (
 	"maps"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -15,6 +16,7 @@ type LocalState struct {
 	TrimmedZxid           wire.Zxid
 	CurrentEpoch          wire.Epoch
 	History               peermsg.EpochHistory
+	Runs                  peermsg.StandaloneRuns
 	StoredClusterID       string // the cluster id on disk
 	LogIntact             bool
 	Imported              bool              // the data come from a backup or an import, with no write since
@@ -75,6 +77,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	l := peermsg.SplitBrainInfo{
 		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
 		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch),
+		Runs: f.Runs, ReadsRuns: true,
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),
@@ -110,36 +113,24 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	return l
 }
 
-// historyUpTo returns the prefix of h that ends with the leader tenure in which z was written. Later tenures may have
-// been abandoned without committing anything.
-func historyUpTo(h peermsg.EpochHistory, z wire.Zxid) peermsg.EpochHistory {
-	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
-		h = h[:len(h)-1]
-	}
-	return h
+// mayContain reports whether a log with history h that ends at last is not known to lack the entry z of a log with history
+// other. It decides about configurations and reports, never about data.
+func mayContain(h peermsg.EpochHistory, last wire.Zxid, other peermsg.EpochHistory, z wire.Zxid) bool {
+	return origin.Log{History: h, LastZxid: last}.Find(origin.Log{History: other, CommittedZxid: z}) != origin.Missing
 }
 
-// contains reports whether a log with history h that ends at last may contain the entry z of a log with history other.
-// If that cannot be decided, it returns true.
-func contains(h peermsg.EpochHistory, last wire.Zxid, other peermsg.EpochHistory, z wire.Zxid) bool {
-	if z == 0 {
-		return true
-	}
-	return z <= last && !h.DivergesAt(other, z.Epoch()) && !historyUpTo(h, last).WasDiscardedByLaterLeader(z)
-}
-
-// includesHistoryOf reports whether a's log has every record that b knows to be committed.
+// includesHistoryOf reports whether a's log may have every record that b knows to be committed.
 func includesHistoryOf(a, b peermsg.SplitBrainInfo) bool {
-	return contains(a.EpochHistory, max(a.LastZxid, a.AppliedZxid), b.EpochHistory, b.AppliedZxid)
+	return mayContain(a.EpochHistory, max(a.LastZxid, a.AppliedZxid), b.EpochHistory, b.AppliedZxid)
 }
 
 // diverged reports whether two members have committed different entries, so that neither log is a prefix
 // of the other.
 func diverged(a, b peermsg.SplitBrainInfo) bool {
-	if a.AppliedZxid < b.AppliedZxid {
-		a, b = b, a
+	committed := func(l peermsg.SplitBrainInfo) origin.Log {
+		return origin.Log{History: l.EpochHistory, Runs: l.Runs, LastZxid: l.AppliedZxid, CommittedZxid: l.AppliedZxid}
 	}
-	return !contains(a.EpochHistory, a.AppliedZxid, b.EpochHistory, b.AppliedZxid)
+	return origin.Compare(committed(a), committed(b)) == origin.Fork
 }
 
 // lacksConfig reports whether a's log lacks b's committed configuration.
@@ -149,5 +140,5 @@ func lacksConfig(a, b peermsg.SplitBrainInfo) bool {
 		last = max(last, b.ConfigVersion) // followers may commit a leader's record before its own disk has it
 	}
 	// The first condition excludes a configuration restored from a backup, whose version is not the zxid of any record.
-	return contains(b.EpochHistory, b.AppliedZxid, b.EpochHistory, b.ConfigVersion) && !contains(a.EpochHistory, last, b.EpochHistory, b.ConfigVersion)
+	return mayContain(b.EpochHistory, b.AppliedZxid, b.EpochHistory, b.ConfigVersion) && !mayContain(a.EpochHistory, last, b.EpochHistory, b.ConfigVersion)
 }

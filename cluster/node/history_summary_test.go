@@ -98,13 +98,13 @@ func TestStandaloneData_AreKeptOrRefusedOnlyWithProof(t *testing.T) {
 		clusterID        string
 		refuses, replace bool
 	}{
-		"a copy":                      {own: own, peer: own},
-		"a longer copy":               {own: own, peer: peermsg.LogFingerprint{Zxid: 4, FirstRecordHash: 1, LastRecordHash: 9}, replace: true},
-		"other data":                  {own: own, peer: unrelated, refuses: true, replace: true},
-		"the peer has no fingerprint": {own: own, replace: true},
-		"neither has one":             {replace: true},
-		"this log has grown since":    {own: peermsg.LogFingerprint{Zxid: 2, FirstRecordHash: 1}, peer: unrelated, replace: true},
-		"this server has joined":      {own: own, peer: unrelated, clusterID: "e"},
+		"a copy":                       {own: own, peer: own},
+		"a longer log without a proof": {own: own, peer: peermsg.LogFingerprint{Zxid: 4, FirstRecordHash: 1, LastRecordHash: 9}, refuses: true, replace: true},
+		"other data":                   {own: own, peer: unrelated, refuses: true, replace: true},
+		"the peer has no fingerprint":  {own: own, replace: true},
+		"neither has one":              {replace: true},
+		"this log has grown since":     {own: peermsg.LogFingerprint{Zxid: 2, FirstRecordHash: 1}, peer: unrelated, replace: true},
+		"this server has joined":       {own: own, peer: unrelated, clusterID: "e"},
 	} {
 		f := standaloneState()
 		f.StandaloneLog = c.own

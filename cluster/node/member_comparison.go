@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -100,8 +101,12 @@ func (m *Machine) recheckAddresses() {
 // peer's release has no lineage.
 func (m *Machine) OnLinkLineage(f LocalState, id wire.ServerID, peer peermsg.SplitBrainInfo) []Effect {
 	m.queried[id] = &queriedMember{}
-	m.hasOwnLog[id] = provesPrefix(f.StandaloneLog, peer) || endsAtImportOf(f, peer) || hasOnlySnapshotOf(f, peer)
-	m.cannotCompareLateClone[id] = peer.ComparesFrom == 0 && isLateCloneOf(f, peer)
+	own := origin.LogOf(m.Status().Lineage(f)).At(f.LastZxid)
+	// Records of its own are unverified even under a leader's history, whereas a leader's snapshot comes with that history.
+	own.IsStandalone = own.IsStandalone || f.LastZxid != f.TrimmedZxid
+	theirs := origin.LogOf(peer)
+	m.hasOwnLog[id] = f.LastZxid != 0 && theirs.Find(own) == origin.Found
+	m.cannotCompareLateClone[id] = peer.ComparesFrom == 0 && origin.IsLateClone(own, theirs)
 	return m.compareMember(f, id, peer)
 }
 

@@ -97,7 +97,7 @@ func New(o Options) *Machine {
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
 			differentData: make(map[wire.ServerID]bool), hasOwnLog: make(map[wire.ServerID]bool),
-			standaloneLogs: make(map[wire.ServerID]peermsg.LogFingerprint), cannotCompareLateClone: make(map[wire.ServerID]bool),
+			lineages: make(map[wire.ServerID]peermsg.SplitBrainInfo), cannotCompareLateClone: make(map[wire.ServerID]bool),
 		},
 	}
 }
@@ -148,7 +148,7 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	if m.withholdsVote() { // the peers must still learn that this server has data
 		return append(out, ResignLeadership{}, ReloadDiskState{m.disk})
 	}
-	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
+	if s := m.superseded; s != nil && mayContain(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
 		m.superseded = nil
 	}
 	out = append(out, m.deferToSnapshotSource()...)

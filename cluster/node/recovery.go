@@ -28,7 +28,7 @@ func (m *Machine) reportRecovery() []Effect {
 		takesPart := id == m.o.Self || m.peers[id] != nil
 		switch {
 		case !takesPart || r == nil:
-		case own.Zxid.Epoch() == 0 && r.Zxid != own.Zxid: // clones of a standalone server may each have accepted writes
+		case own.Log == nil && own.Zxid.Epoch() == 0 && r.Zxid != own.Zxid: // an earlier release has not compared these clones
 			historiesDiffer = true
 		case r.FormerID != wire.Nobody:
 			disks[r.FormerID] = true
@@ -37,6 +37,17 @@ func (m *Machine) reportRecovery() []Effect {
 	former, err := quorum.Config{}.WithStoredRules(own.FormerRules)
 	isQuorum := err == nil && former.Quorum().IsQuorum(disks)
 	return []Effect{ReportRecovery{Zxid: own.Zxid, Disks: slices.Sorted(maps.Keys(disks)), MayHaveLostWrites: !isQuorum || historiesDiffer}}
+}
+
+// WasRecoveredBefore reports whether this server or a member that it has met descends from a completed recovery.
+// 'troupe ensemble recover' then does nothing without --again.
+func (m *Machine) WasRecoveredBefore() bool {
+	for _, r := range m.recoveries {
+		if r != nil && (!r.Pending || len(r.Origins) > 1) {
+			return true
+		}
+	}
+	return false
 }
 
 // wasRecoveredFrom reports whether a has left b's ensemble by a recovery.
@@ -54,7 +65,7 @@ func wereRecoveredApart(a, b peermsg.SplitBrainInfo) bool {
 
 // wentOnFromExport reports whether a has run standalone from an export, beyond the log of an ensemble that lists it.
 func wentOnFromExport(a, ensemble peermsg.SplitBrainInfo) bool {
-	ranStandalone := a.ClusterID == "" && len(a.EpochHistory) == 2 && a.EpochHistory.Import().Number != 0
+	ranStandalone := a.ClusterID == "" && a.EpochHistory.Import().Number != 0 && a.EpochHistory.LastTenureID() == a.EpochHistory.Import().Number
 	isAhead := a.LastZxid.Epoch() > ensemble.LastZxid.Epoch()
 	return ranStandalone && isAhead && ensemble.ClusterID != "" && hasClientWrites(ensemble) && listsAddressOf(ensemble, a)
 }

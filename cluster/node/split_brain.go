@@ -3,7 +3,7 @@ package node
 import (
 	"slices"
 
-	"troupe/wire"
+	"troupe/cluster/origin"
 	"troupe/wire/peermsg"
 )
 
@@ -19,7 +19,8 @@ const (
 	// ConfigSuperseded means that the peer has all of this server's history and a newer committed configuration. This
 	// server must not lead until it has that configuration too.
 	ConfigSuperseded
-	// StandaloneDataMismatch means that both servers have data from running standalone, and that the data differ.
+	// StandaloneDataMismatch means that both servers have data from running standalone, and that neither log is known to
+	// contain the other.
 	StandaloneDataMismatch
 	// DuplicateProcess means that one of the two runs from a copy of a member's disk: see duplicate_id.go.
 	DuplicateProcess
@@ -53,7 +54,7 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 		return compareSameCluster(self, peer)
 	case eitherAcceptsWrites && oneSupersedes:
 		return SplitBrain
-	case standaloneLogsDiffer(self.StandaloneLog, peer.StandaloneLog), beganApart(self, peer):
+	case standaloneLogsDiffer(self, peer):
 		return StandaloneDataMismatch
 	case yieldsAsUnused(self, peer):
 		return MustYield
@@ -161,26 +162,9 @@ func acceptsWrites(l peermsg.SplitBrainInfo) bool {
 	return hasQuorum && !l.Fenced
 }
 
-// standaloneLogsDiffer reports whether two standalone logs are known not to be copies of one another.
-func standaloneLogsDiffer(a, b peermsg.LogFingerprint) bool {
-	unequal := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
-	firstDiffers := unequal(a.FirstRecordHash, b.FirstRecordHash)
-	lastDiffers := a.Zxid == b.Zxid && unequal(a.LastRecordHash, b.LastRecordHash)
-	return firstDiffers || lastDiffers
-}
-
-// beganApart reports whether two standalone logs descend from different imports, or only one of them from an import. That
-// needs no record, which may have been trimmed.
-func beganApart(a, b peermsg.SplitBrainInfo) bool {
-	return hasStandaloneLog(a) && hasStandaloneLog(b) && a.EpochHistory.Import() != b.EpochHistory.Import()
-}
-
-// hasStandaloneLog reports whether a server is known to have served its data alone, and to have had no leader since. A
-// fingerprint without a record may also be that of a leader's snapshot, which comes with the leader's tenure.
-func hasStandaloneLog(l peermsg.SplitBrainInfo) bool {
-	imported := l.EpochHistory.Import()
-	hasOnlyImportsTenure := imported.Number != 0 && len(l.EpochHistory) == 2 && l.ClusterID == ""
-	hasRecord := l.LastZxid > wire.MakeZxid(imported.First, 0) // release 0.10.0 sends no fingerprint of imported data
-	hasServed := l.StandaloneLog.Zxid != 0 || hasRecord
-	return l.StandaloneLog.LastRecordHash != 0 || hasOnlyImportsTenure && hasServed
+// standaloneLogsDiffer reports whether two servers have standalone logs, and neither is known to contain the other.
+func standaloneLogsDiffer(a, b peermsg.SplitBrainInfo) bool {
+	x := origin.LogOf(a)
+	y := origin.LogOf(b)
+	return x.IsStandalone && y.IsStandalone && origin.Compare(x, y).MayLoseWrites()
 }

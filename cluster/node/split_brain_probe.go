@@ -60,7 +60,7 @@ type prober struct {
 
 	cannotCompareLateClone map[wire.ServerID]bool // members of an earlier release, for which origin.IsLateClone holds
 
-	standaloneLogs map[wire.ServerID]peermsg.LogFingerprint // as of each member's last handshake or probe
+	lineages map[wire.ServerID]peermsg.SplitBrainInfo // as of each member's last handshake or probe
 }
 
 // Start starts the state machine. It must be the first event.
@@ -182,7 +182,7 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 		if peer.ClusterID == self.ClusterID {
 			m.heardAt[peer.Server] = m.uptime
 		}
-		m.standaloneLogs[peer.Server] = peer.StandaloneLog
+		m.lineages[peer.Server] = peer
 		m.differentData[peer.Server] = verdict == StandaloneDataMismatch
 	}
 	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address

@@ -3,10 +3,8 @@ package node
 import (
 	"slices"
 
-	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
-	"troupe/wire/peermsg"
 )
 
 // StoredIdentity is what a server's disk says about the ensemble that its data belong to.
@@ -55,29 +53,4 @@ func IsClientWrite(op wire.OpCode) bool {
 		return false
 	}
 	return true
-}
-
-// provesPrefix reports whether a peer that has accepted a link has a standalone log as a prefix of its own.
-func provesPrefix(own peermsg.LogFingerprint, peer peermsg.SplitBrainInfo) bool {
-	hasCompared := peer.ComparesFrom != 0 && peer.ComparesFrom <= own.Zxid && own.Zxid <= peer.LastZxid
-	return own.LastRecordHash != 0 && (hasCompared || own == peer.StandaloneLog)
-}
-
-// endsAtImportOf reports whether a standalone log has no record after the import from which the peer's log descends too.
-func endsAtImportOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
-	imported := own.History.Import()
-	return imported.Number != 0 && imported == peer.EpochHistory.Import() && own.LastZxid == wire.MakeZxid(imported.First, 0)
-}
-
-// hasOnlySnapshotOf reports whether a log is nothing but a leader's snapshot of the imported data from which the peer's log
-// descends too. That passes for standalone data if the leader has a dynamic configuration, and so sends no quorum rules.
-func hasOnlySnapshotOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
-	imported := own.History.Import()
-	hasSameImport := imported.Number != 0 && imported == peer.EpochHistory.Import()
-	hasLeadersHistory := own.History.WasKeptByLaterLeader(own.LastZxid)
-	return hasSameImport && hasLeadersHistory && own.LastZxid == own.TrimmedZxid
-}
-
-func isLateCloneOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
-	return origin.IsLateClone(origin.Log{History: own.History, LastZxid: own.LastZxid}, origin.Log{History: peer.EpochHistory, LastZxid: peer.LastZxid})
 }

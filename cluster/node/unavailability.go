@@ -29,7 +29,7 @@ const (
 	LogsDiverged                                    // a quorum would need servers that have committed different writes
 	DigestMismatch                                  // digest mismatch: no quorum has the same tree
 	StandaloneDataDiffers                           // a voter has different standalone data
-	StandaloneDataRejected                          // the leader does not accept this server's standalone data
+	StandaloneDataRejected                          // the ensemble does not accept this server's standalone data
 	StaleConfig                                     // another member has a later configuration
 	JoinOnly                                        // this server is empty, and must not bootstrap
 	Fenced                                          // this server has yielded to another ensemble
@@ -110,7 +110,11 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.UnavailableCause = Syncing
 		d.Leader = m.leader
 	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
-	case differing != nil && p.LastZxid == 0 && !m.hasLeader():
+		if member := m.ServingMember(); member != wire.Nobody { // the choice has been made
+			d.UnavailableCause = StandaloneDataRejected
+			d.Peer = member
+		}
+	case differing != nil && p.LastZxid == 0 && !m.hasLeader() && m.ServingMember() == wire.Nobody:
 		d.UnavailableCause = PeersDataDiffer
 		d.DifferingVoters = differing
 	case m.isExcluded():
@@ -129,6 +133,19 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	return d
 }
 
+// ServingMember returns a member that served in an ensemble at its last handshake or probe, or wire.Nobody.
+func (m *Machine) ServingMember() wire.ServerID {
+	for _, id := range slices.Sorted(maps.Keys(m.lineages)) {
+		if l := m.lineages[id]; l.Serving && l.ClusterID != "" {
+			return id
+		}
+	}
+	return wire.Nobody
+}
+
+// LastLineage returns what a member has said of itself in its last handshake or probe.
+func (m *Machine) LastLineage(id wire.ServerID) peermsg.SplitBrainInfo { return m.lineages[id] }
+
 // hasLeader reports whether this server has elected a leader that has ended its own election too. A candidate with
 // other quorum rules may never do so.
 func (m *Machine) hasLeader() bool {
@@ -142,12 +159,26 @@ func (m *Machine) votersWithDifferentData(voters map[wire.ServerID]bool) []wire.
 	ids := slices.Sorted(maps.Keys(voters))
 	for i, a := range ids {
 		for _, b := range ids[i+1:] {
-			if standaloneLogsDiffer(m.standaloneLogs[a], m.standaloneLogs[b]) {
+			if standaloneLogsDiffer(m.lineages[a], m.lineages[b]) {
 				return []wire.ServerID{a, b}
 			}
 		}
 	}
 	return nil
+}
+
+// onlyObserversWithData returns the linked servers that have data, if this server has none and none of them counts itself as a voter.
+func (m *Machine) onlyObserversWithData() (observers []wire.ServerID) {
+	for _, id := range slices.Sorted(maps.Keys(m.peers)) {
+		switch n := m.peers[id]; {
+		case n == nil || n.LastZxid == 0:
+		case n.Voter || m.disk.LastZxid != 0:
+			return nil
+		default:
+			observers = append(observers, id)
+		}
+	}
+	return observers
 }
 
 // reachesQuorumOf reports whether this server and its linked peers are a quorum of c.
@@ -178,6 +209,11 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.Leader = wire.Nobody
 	case m.disk.Imported && m.failedAttempts >= maxRejections && len(d.EmptyVoters) > 0:
 		d.UnavailableCause = QuorumDataLost
+		d.Leader = wire.Nobody
+	// An empty voter whose disk predates a change of the membership wins each election, and then yields to the data.
+	case m.failedAttempts >= maxRejections && len(m.onlyObserversWithData()) > 0:
+		d.UnavailableCause = FirstElectionWaits
+		d.Wait = origin.Wait{Cause: origin.OnlyObserver, Servers: m.onlyObserversWithData()}
 		d.Leader = wire.Nobody
 	case m.diverged:
 		d.UnavailableCause = LogsDiverged

@@ -6,10 +6,14 @@
 // discovery and the status all use that verdict. The rule is:
 //
 //   - A quorum of members elects as Zab does. So does a quorum of imports, which are the disks of another ensemble's members.
-//   - Any other candidate's log contains every log that a voter is known to have had. Package handshake keeps forks
-//     unlinked, so the logs of linked servers can be compared by their ends.
+//     The files of a standalone ZooKeeper are no such quorum, and wait as standalone data do.
+//   - Any other candidate's log contains every log that a voter is known to have had. Package handshake links only
+//     logs of which one contains the other, so the logs of linked servers can be compared by their ends.
 //   - silentVoterPeriods says how long each kind of candidate waits for a voter of which nothing is known.
 //   - An election that goes on without such a voter names it in Verdict.Absent, for a warning.
+//
+// Compare is the one comparison of two logs, and Log.Find is its one direction. The handshake, a recovery, the leader and the
+// learner's gate before it discards records all use them.
 //
 // The package does no I/O and reads no clock.
 package origin

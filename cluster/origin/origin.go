@@ -25,6 +25,7 @@ const (
 type Origin struct {
 	Kind Kind
 	peermsg.LogPosition
+	FromStandalone bool // the Imported data are the files of a standalone ZooKeeper, so any other voter may have a later copy
 }
 
 // Stored is what a server's disk and file say about its log, apart from the position.
@@ -51,6 +52,7 @@ func Of(p peermsg.LogPosition, s Stored) Origin {
 		o.Kind = Recovered
 	case !p.LogIntact:
 		o.Kind = Imported
+		o.FromStandalone = IsStandaloneImport(s.History, p.LastZxid)
 	case s.isStandalone(p):
 		o.Kind = Standalone
 	}

@@ -106,6 +106,9 @@ func (v View) Judge(id wire.ServerID) Verdict {
 	// If an empty member may be the candidate of a server with data, the candidate's own ensemble has written those.
 	verdict.Absent = v.voters(func(s Server) bool { return !s.Answers && !(kind == Empty && s.mayHaveData()) })
 	verdict.Wait = v.awaitSilent(kind, verdict.Absent)
+	if candidate.FromStandalone && verdict.Wait.Cause == NoWait {
+		verdict.Wait = v.awaitSilent(Standalone, verdict.Absent)
+	}
 	trusted := v.voters(Server.isTrustedEmpty)
 	verdict.AwaitsLinks = kind == Member && len(trusted) > 0 && len(verdict.Absent) > 0
 	return verdict
@@ -157,6 +160,8 @@ func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 		mayHaveServed := s.Kind == Member && s.hasData() && !s.Answers
 		mayBeFork := s.HasUnseenData && v.Config.IsVoter(id)
 		return isLonger || mayHaveServed || mayBeFork
+	case candidate.FromStandalone:
+		return isLonger
 	case candidate.Kind == Member && s.Kind == Standalone && s.CurrentEpoch == candidate.CurrentEpoch:
 		return isLonger // a clone that has received only a part of its original's log has not entered the ensemble's epoch
 	case candidate.Kind == Member && s.Kind == Recovered:

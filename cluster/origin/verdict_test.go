@@ -17,7 +17,7 @@ type (
 
 func answers(kind Kind, last wire.Zxid) Server {
 	p := peermsg.LogPosition{LastZxid: last, LostLog: kind == Empty || kind == Partial, LogIntact: kind == Standalone || kind == Member}
-	return Server{Origin: Origin{kind, p}, Answers: true}
+	return Server{Origin: Origin{Kind: kind, LogPosition: p}, Answers: true}
 }
 
 func inLaterEpoch(s Server) Server {

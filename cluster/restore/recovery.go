@@ -16,9 +16,13 @@ import (
 //
 //	command -> pending -> first election, with all voters -> the others install the winner's snapshot and its Recovery
 //
-// The disk with the highest last zxid wins. It has every committed record that any of the disks has, because a record of
-// epoch e follows the history with which a quorum has entered e. Ranking by the current epoch, as Zab does, would also
-// be safe. But a loser could then have records that the winner lacks, and an imported tree cannot be truncated.
+// The disk with the highest last zxid wins. Among disks of one history, it has every committed record that any of them has,
+// because a record of epoch e follows the history with which a quorum has entered e. Ranking by the current epoch, as Zab
+// does, would also be safe. But a loser could then have records that the winner lacks, and an imported tree cannot be
+// truncated.
+//
+// Disks that were rolled back, and have served since, have another history. So the record of a recovery keeps the disk's
+// history, and two disks link only if the winner is known to have what the loser has committed.
 
 // maxOrigins is how many of the latest recoveries the data remember.
 const maxOrigins = 16
@@ -32,6 +36,7 @@ type Disk struct {
 	Members   membership.Membership // the stored members; none if the server has run standalone
 	Rules     []string              // the quorum rules by which it has last counted
 	Recovery  *peermsg.Recovery
+	Log       peermsg.RecoveredLog
 }
 
 // Request is what the operator asks for.
@@ -90,7 +95,7 @@ func (q Request) rule() string { return q.File.QuorumConfig().QuorumRuleText() }
 
 // Record returns the Recovery to store with a disk's data.
 func (q Request) Record(d Disk) *peermsg.Recovery {
-	r := peermsg.Recovery{Origins: []string{d.ClusterID}, Zxid: d.LastZxid, FormerRules: d.Rules, FormerID: d.ServerID}
+	r := peermsg.Recovery{Origins: []string{d.ClusterID}, Zxid: d.LastZxid, FormerRules: d.Rules, FormerID: d.ServerID, Log: d.history()}
 	if len(d.Rules) == 0 {
 		r.FormerRules = quorum.Config{Voters: []wire.ServerID{d.ServerID}}.Rules()
 	}
@@ -111,6 +116,15 @@ func (q Request) Record(d Disk) *peermsg.Recovery {
 	return &r
 }
 
+// history returns who has written the disk, and what is committed. A standalone server commits a record by logging it.
+func (d Disk) history() *peermsg.RecoveredLog {
+	log := d.Log
+	if log.LastRecordHash != 0 {
+		log.CommittedZxid = d.LastZxid
+	}
+	return &log
+}
+
 // Adopt returns the Recovery that a server stores before it installs its leader's snapshot. own may be nil. The server
 // keeps its former id, so that a repeated first election still knows which disks have been compared.
 func Adopt(own, leaders *peermsg.Recovery) *peermsg.Recovery {
@@ -118,6 +132,11 @@ func Adopt(own, leaders *peermsg.Recovery) *peermsg.Recovery {
 	r.FormerID = wire.Nobody
 	if own != nil && own.Origin() == r.Origin() {
 		r.FormerID = own.FormerID
+		if own.Log != nil && r.Log != nil { // until the snapshot is installed, the disk has only that much of the leader's log
+			log := *r.Log
+			log.CommittedZxid = min(log.CommittedZxid, own.Log.CommittedZxid)
+			r.Log = &log
+		}
 	}
 	return r
 }

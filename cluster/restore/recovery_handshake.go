@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"troupe/cluster/node"
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -117,7 +118,52 @@ func checkBothPending(a, b peermsg.Hello) error {
 		return fmt.Errorf("only one of servers %d and %d was recovered with --copy. "+
 			"Stop the server on which the command was wrong, and run 'troupe ensemble recover' again", a.Server, b.Server)
 	}
-	return nil
+	return checkHistories(a, b)
+}
+
+// checkHistories refuses two recovered disks unless the one that would win has all that the other has committed.
+func checkHistories(a, b peermsg.Hello) error {
+	x := a.Recovery()
+	y := b.Recovery()
+	if x.Log == nil && y.Log == nil { // an earlier release has recovered both, and has taken them for one history
+		return nil
+	}
+	if x.Log == nil || y.Log == nil {
+		return fmt.Errorf("servers %d and %d were recovered by different releases, so their disks cannot be compared. "+
+			"Install the same release on both. On the server that had the earlier one, run 'troupe ensemble recover --undo', and recover it again",
+			a.Server, b.Server)
+	}
+	finding := "have each committed writes that the other lacks"
+	switch compareDisks(x, y) {
+	case origin.Found:
+		return nil
+	case origin.Unproven:
+		finding = "may each have writes that the other lacks, because their histories cannot be compared"
+	}
+	return fmt.Errorf("the disks of %s and %s %s. Nothing is deleted. Choose the side whose writes to keep. "+
+		"Stop each server of the side that you give up, %s", describeDisk(a), describeDisk(b), finding, joinEmpty)
+}
+
+// compareDisks looks in the disk with the higher zxid for what the other has committed. Of two equal zxids, either may win.
+func compareDisks(x, y *peermsg.Recovery) origin.Presence {
+	if x.Zxid < y.Zxid {
+		x, y = y, x
+	}
+	found := logOf(x).Find(logOf(y))
+	if found == origin.Found && x.Zxid == y.Zxid {
+		return logOf(y).Find(logOf(x))
+	}
+	return found
+}
+
+func logOf(r *peermsg.Recovery) origin.Log {
+	return origin.Log{History: r.Log.EpochHistory, Runs: r.Log.Runs, LastZxid: r.Zxid, CommittedZxid: min(r.Log.CommittedZxid, r.Zxid),
+		IsStandalone: r.Log.LastRecordHash != 0,
+		Records:      origin.Records{Fingerprint: peermsg.LogFingerprint{Zxid: r.Zxid, LastRecordHash: r.Log.LastRecordHash}}}
+}
+
+func describeDisk(h peermsg.Hello) string {
+	return fmt.Sprintf("server %d (%d znodes, up to zxid %v)", h.Server, h.SplitBrainInfo.Znodes, h.Recovery().Zxid)
 }
 
 // checkLate compares a pending disk with data that have won an election, which that disk may have missed.
@@ -131,6 +177,9 @@ func checkLate(late, winner peermsg.Hello) error {
 		return fmt.Errorf("server %d has writes up to zxid %v, but server %d has gone on from %v without that disk. "+
 			"Give up either those writes, or all since the recovery: stop each server of the side that you give up, %s",
 			late.Server, disk.Zxid, winner.Server, won.Zxid, joinEmpty)
+	case disk.Log != nil && won.Log != nil && logOf(won).Find(logOf(disk)) != origin.Found:
+		return fmt.Errorf("the disk of %s may have writes that server %d lacks, which has gone on without that disk. "+
+			"To make it join, stop server %d, %s", describeDisk(late), winner.Server, late.Server, joinEmpty)
 	case disk.Rule == won.Rule && disk.Copy == won.Copy:
 		return nil
 	case winner.Leaderless:

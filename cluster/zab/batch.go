@@ -29,9 +29,10 @@ type Position struct {
 	CommittedZxid wire.Zxid  // the last record known to be committed, and applied
 	// EpochEnds contains the last record of each epoch in the log, newest first.
 	EpochEnds        []wire.Zxid
-	History          peermsg.EpochHistory // which leader wrote each epoch of the log
-	UnappliedBatches []*Batch             // the records after CommittedZxid
-	ClusterVersion   uint8                // the cluster version of the last record applied; 0 if there is none
+	History          peermsg.EpochHistory   // which leader wrote each epoch of the log
+	Runs             peermsg.StandaloneRuns // and which standalone run wrote the records without a leader
+	UnappliedBatches []*Batch               // the records after CommittedZxid
+	ClusterVersion   uint8                  // the cluster version of the last record applied; 0 if there is none
 	// Config is the membership as of the last record applied.
 	Config  quorum.Config
 	LostLog bool // this server may have lost records that it had acknowledged
@@ -54,13 +55,15 @@ type Position struct {
 }
 
 // reportedCommit returns the commit point to report in FollowerInfo. It is 0 for imported data, whose commit point is
-// unknown. A sole voter commits a record by logging it, so its whole log counts, although the stored commit point lags
-// by a batch. A leader that lacks that batch then has it saved, and does not just truncate it.
+// unknown. A sole voter or a standalone server commits a record by logging it, so its whole log counts, although the stored
+// commit point may lag by a batch. A leader that lacks that batch then has it saved, and does not just truncate it.
 func (p *Position) reportedCommit(self wire.ServerID) wire.Zxid {
 	switch {
 	case p.Imported:
 		return 0
 	case p.Config.IsSoleQuorum(self) && p.LatestConfig().IsSoleQuorum(self):
+		return p.LastZxid
+	case p.hasStandaloneLog():
 		return p.LastZxid
 	}
 	return p.CommittedZxid

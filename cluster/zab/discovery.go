@@ -48,7 +48,9 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	voter := d.isVoter(from)
 	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now}
 	// The snapshot will empty a clone's log. A leader that owed its quorum to such servers would lose it permanently.
-	if d.pos.Origin().Kind == origin.Standalone && m.NeedSnapshot && d.mayBeClone(m) {
+	willBeEmptied := m.NeedSnapshot && d.mayBeClone(m)
+	hasOtherSoleVoter := voter && !m.Voter // see resizer.mayConsent
+	if d.pos.Origin().Kind == origin.Standalone && (willBeEmptied || hasOtherSoleVoter) {
 		n.lostLog = true
 	}
 	d.learners[from] = n
@@ -102,7 +104,10 @@ func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
 		return false
 	}
 	i := slices.IndexFunc(d.pipeline.epochEnds, func(end wire.Zxid) bool { return end.Epoch() == m.LastZxid.Epoch() })
-	return i < 0 || d.pipeline.epochEnds[i] < m.LastZxid
+	if i < 0 { // the log is trimmed. A learner needs no snapshot only if it has found its last record in this history.
+		return m.NeedSnapshot || !d.pipeline.history.WasKeptByLaterLeader(m.LastZxid)
+	}
+	return d.pipeline.epochEnds[i] < m.LastZxid
 }
 
 // epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the
@@ -201,8 +206,14 @@ func isMoreRecent(a, b peermsg.LogPosition) bool {
 
 // finishIfQuorum begins to synchronize once a quorum has accepted the epoch.
 func (d *discovery) finishIfQuorum(out []Effect) []Effect {
-	if d.phase != discovering || !d.hasQuorum(d.acceptedStored, func(n *learner) bool { return n.promise == epochNewlyAccepted }) {
+	hasAccepted := func(n *learner) bool { return n.promise == epochNewlyAccepted }
+	if d.phase != discovering || !d.hasQuorum(d.acceptedStored, hasAccepted) || !d.hasConsent(hasAccepted) {
 		return out
+	}
+	if d.lowersFrom != nil {
+		// The rule is stored before the cluster id, after which a restart could no longer tell that the data were standalone.
+		d.lowersFrom = nil
+		out = d.synchronizer.resizer.publish(out)
 	}
 	d.phase = synchronizing
 	d.chooseClusterID()
@@ -258,6 +269,7 @@ func (d *discovery) onStart(out []Effect) []Effect {
 		return d.proposeEpochIfQuorum(out)
 	}
 	d.epoch = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch)
+	out = d.beginRun(out)
 	d.synchronizer.currentStored = d.pos.LogIntact
 	d.phase = synchronizing
 	if !d.pos.LogIntact { // a standalone server is its own quorum, so it can mark its log as intact at once

@@ -12,6 +12,7 @@ type DiskState struct {
 	LastZxid                    wire.Zxid
 	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, newest first
 	History                     peermsg.EpochHistory
+	Runs                        peermsg.StandaloneRuns
 	ClusterID                   string
 	// LogIntact is true if a leader has synchronized the server since its disk was empty: see the package comment.
 	LogIntact                  bool
@@ -27,6 +28,7 @@ type DiskState struct {
 func (d *DiskState) ResetEpochs() {
 	d.CurrentEpoch = 0
 	d.History = nil
+	d.Runs = nil
 	d.ClusterID = ""
 	d.LogIntact = false
 }
@@ -74,6 +76,7 @@ func (p *Position) Load(d DiskState) {
 	p.LastZxid = d.LastZxid
 	p.EpochEnds = d.EpochEnds
 	p.History = d.History
+	p.Runs = d.Runs
 	p.ClusterID = d.ClusterID
 	p.LogIntact = d.LogIntact && !d.Imported
 	p.Imported = d.Imported

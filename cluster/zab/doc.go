@@ -10,6 +10,7 @@
 //	NewEpoch            leader -> learner                   propose an epoch higher than any accepted so far
 //	AckEpoch            learner -> leader                   the accepted epoch is durable
 //	TenureHistory       both ways                           which tenure wrote each epoch of the log
+//	RunHistory          leader -> learner                   which standalone run wrote the records before the first leader
 //	LogDiverged         leader -> learner  synchronization  the learner committed records that the leader lacks
 //	QuorumRules         leader -> learner                   the voters of a static membership; again when they change
 //	Truncate            leader -> learner                   drop the records that the leader lacks (TRUNC)

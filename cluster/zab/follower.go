@@ -39,8 +39,12 @@ type Follower struct {
 	followerInfoSentAt time.Duration // when FollowerInfo was last sent
 	ended              bool
 
-	leaderHistory   peermsg.EpochHistory // the leader's tenure history; nil if it has sent none
-	historyUnstored bool                 // leaderHistory is not stored yet: see storeHistory
+	leaderHistory   peermsg.EpochHistory   // the leader's tenure history; nil if it has sent none
+	historyUnstored bool                   // leaderHistory is not stored yet: see storeHistory
+	leaderRuns      peermsg.StandaloneRuns // they come and are stored with leaderHistory
+
+	diverged         bool // LogDiverged has been reported
+	replacedDataCopy Copy
 
 	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
 	// durable.
@@ -70,8 +74,14 @@ func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSes
 // AppliedZxid returns the zxid of the last record handed out in a Commit.
 func (f *Follower) AppliedZxid() wire.Zxid { return f.applied }
 
+// Serving reports whether the leader has synchronized this server, and has a quorum.
+func (f *Follower) Serving() bool { return f.serving && !f.ended }
+
 // LeaderHistory returns the tenure history to store with a snapshot from the leader, or nil if it is unknown.
 func (f *Follower) LeaderHistory() peermsg.EpochHistory { return f.leaderHistory }
+
+// LeaderRuns returns the standalone runs to store with a snapshot from the leader.
+func (f *Follower) LeaderRuns() peermsg.StandaloneRuns { return f.leaderRuns }
 
 // RetainedState returns the in-memory state that this server's next role starts from.
 func (f *Follower) RetainedState() RetainedState {
@@ -145,7 +155,9 @@ const joinRetryInterval = 500 * time.Millisecond
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
 	f.followerInfoSentAt = f.now
-	m := &peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+	// A server that has made this leader the sole voter has given its vote to no other: see resizer.lowerQuorum.
+	mayVote := f.options.Voter || f.state.config.DiffersFromFile() && f.state.config.IsSoleQuorum(f.options.Leader)
+	m := &peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: mayVote, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
 		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID,
 		CommittedZxid: f.pos.reportedCommit(f.options.Self), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}
 	if f.pos.SnapshotFirst { // a leader does that only for a learner that hasUnverifiedImport
@@ -224,7 +236,10 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.TenureHistory:
 		f.leaderHistory = m.EpochHistory
 		f.historyUnstored = true
+	case *peermsg.RunHistory:
+		f.leaderRuns = m.Runs
 	case *peermsg.LogDiverged:
+		f.diverged = true
 		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
 		return append(out, StepDown{m.Server})
@@ -232,6 +247,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return append(out, PauseClients{})
 	case *peermsg.SnapshotBegin:
 		f.receivingSnapshot = true // the driver stores the snapshot, and then restarts the replica from it
+		return f.beforeSnapshot(m.Zxid, out)
 	case *peermsg.Leave:
 		return f.endRole(m.Cause(), "the leader says: "+m.Reason, out)
 	}
@@ -289,6 +305,7 @@ func (f *Follower) onTruncate(m *peermsg.Truncate, out []Effect) []Effect {
 		return append(out,
 			RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, but this server has applied %v", m.After, f.applied)})
 	}
+	out = f.beforeTruncate(m.After, out)
 	f.unapplied.dropAfter(m.After)
 	f.last = min(f.last, m.After)
 	f.logged = min(f.logged, m.After)
@@ -326,6 +343,10 @@ func (f *Follower) storeHistory(out []Effect) []Effect {
 		return out
 	}
 	f.historyUnstored = false
+	if !slices.Equal(f.leaderRuns, f.pos.Runs) { // also if the leader has sent none: this server's last run has not written its records
+		f.pos.Runs = f.leaderRuns
+		out = append(out, SetStandaloneRuns{f.leaderRuns})
+	}
 	return append(out, SetEpochHistory{f.leaderHistory})
 }
 

@@ -41,6 +41,8 @@ type tenure struct {
 	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
 	config quorum.Config // the membership according to this server's log, including uncommitted records
 	quorum quorum.Quorum // the quorum rule of the current membership
+	// lowersFrom is the quorum that has yet to store that this server is the sole voter, or nil: see resizer.lowerQuorum.
+	lowersFrom quorum.Quorum
 	learnerSet
 }
 
@@ -177,7 +179,7 @@ func (t *tenure) keepQuorum(out []Effect) []Effect {
 	if t.phase == discovering {
 		counts = notAhead
 	}
-	if t.phase != awaitingQuorum && !t.hasQuorum(true, counts) {
+	if t.phase != awaitingQuorum && !(t.hasQuorum(true, counts) && t.hasConsent(anyLearner)) {
 		return t.end(RoleEnded{Cause: peermsg.LeaveQuorumLost, Reason: "a quorum cannot be reached"}, out)
 	}
 	return out

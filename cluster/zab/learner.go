@@ -61,6 +61,7 @@ type learner struct {
 	lastSent         wire.Zxid  // the last zxid sent to the learner
 	knowsHistory     bool       // the learner has been sent the leader's current epoch history
 	rulesSent        []string   // the quorum rules that the learner was last sent
+	consents         bool       // the learner counts towards tenure.lowersFrom
 	needsTruncate    bool       // the learner's log has records that the leader lacks, and must be truncated
 	commitSent       wire.Zxid  // the highest commit point sent to the learner
 	quorumCommitSent wire.Zxid  // the highest zxid that the learner may apply ahead of its own log

@@ -2,9 +2,7 @@ package zab
 
 import (
 	"fmt"
-	"slices"
 
-	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -18,29 +16,16 @@ import (
 // that it is about to append.
 type SetEpochHistory struct{ History peermsg.EpochHistory }
 
+// SetStandaloneRuns persists which standalone runs wrote this server's log, before the records that the last one appends.
+type SetStandaloneRuns struct{ Runs peermsg.StandaloneRuns }
+
 // LogDiverged reports that this server has committed records, up to LearnerZxid, that the leader's history lacks. That
 // history ends at LeaderZxid. The leader's snapshot is about to replace this server's data.
 type LogDiverged struct{ LearnerZxid, LeaderZxid wire.Zxid }
 
-func (SetEpochHistory) effect() {}
-func (LogDiverged) effect()     {}
-
-// MayHoldOnlyCopyOfWrites reports whether this server may hold the only copy of committed records even though no leader has
-// sent LogDiverged. Records committed in standalone mode, or by a release that stores no tenure history, look like a
-// prefix of the leader's history, and only the digests reveal the difference. So it is true after a digest mismatch,
-// and for a formerly standalone server until it has joined an ensemble.
-func (p *Position) MayHoldOnlyCopyOfWrites() bool {
-	digestMismatch := p.NeedSnapshot && !p.Imported
-	neverJoined := p.WasStandalone() && p.ClusterID == ""
-	return digestMismatch || neverJoined
-}
-
-// WasStandalone reports whether the log contains records written in standalone mode. Once it has joined an ensemble,
-// only those of epoch 0 can be told.
-func (p *Position) WasStandalone() bool {
-	hasEpochZero := slices.ContainsFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() == 0 })
-	return p.Origin().Kind == origin.Standalone || hasEpochZero && !p.Imported
-}
+func (SetEpochHistory) effect()   {}
+func (SetStandaloneRuns) effect() {}
+func (LogDiverged) effect()       {}
 
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
 // agree with either history, so this server yields and lets another one try to lead.
@@ -75,6 +60,15 @@ func (r *epochRollover) extendHistory(out []Effect) []Effect {
 	return append(out, SetEpochHistory{r.pipeline.history})
 }
 
+// beginRun gives the records that a standalone server is about to write a tenure of their own.
+func (d *discovery) beginRun(out []Effect) []Effect {
+	if d.o.TenureID == peermsg.UnnamedRun {
+		return out
+	}
+	d.pos.Runs = d.pos.Runs.Begin(d.pos.LastZxid, d.o.TenureID)
+	return append(out, SetStandaloneRuns{d.pos.Runs})
+}
+
 // sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
 func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
 	if n.knowsHistory {
@@ -85,5 +79,8 @@ func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
 		return out
 	}
 	n.knowsHistory = true
+	if len(r.pos.Runs) > 0 && n.info.ReadsRuns {
+		out = append(out, Send{n.id, &peermsg.RunHistory{JoinAttemptID: n.joinAttempt, Runs: r.pos.Runs}})
+	}
 	return append(out, Send{n.id, m})
 }

@@ -8,27 +8,6 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites: data is kept if it may be from standalone mode or if the
-// digest differs, but not if the server merely lags.
-func TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites(t *testing.T) {
-	alone, later := wire.MakeZxid(0, 3), wire.MakeZxid(2, 7)
-	for name, c := range map[string]struct {
-		Position
-		want bool
-	}{
-		"is empty":                     {Position{}, false},
-		"has served alone":             {Position{EpochEnds: []wire.Zxid{alone}}, true},
-		"has files of ZooKeeper":       {Position{EpochEnds: []wire.Zxid{alone}, Imported: true}, false},
-		"has joined, and is behind":    {Position{EpochEnds: []wire.Zxid{later, alone}, ClusterID: "e"}, false},
-		"has joined, and differs":      {Position{EpochEnds: []wire.Zxid{later, alone}, ClusterID: "e", NeedSnapshot: true}, true},
-		"was never alone, and differs": {Position{EpochEnds: []wire.Zxid{later}, ClusterID: "e", NeedSnapshot: true}, true},
-	} {
-		if got := c.MayHoldOnlyCopyOfWrites(); got != c.want {
-			t.Errorf("MayHoldOnlyCopyOfWrites() of a server that %s = %t, want %t", name, got, c.want)
-		}
-	}
-}
-
 // TestLeader_DetectsDivergenceBeyondTheTrimmedLog: a disk was copied in the middle of epoch 1, and the ensemble has run
 // from that copy until epoch 1 was trimmed from its logs. A server with later records of that epoch is still
 // distinguished from one that merely lags.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -111,21 +112,11 @@ func (p *pipeline) lastSealed() wire.Zxid {
 	return p.window.baseZxid
 }
 
-// hasDiverged reports whether a learner has applied a record that the leader's history lacks.
+// hasDiverged reports whether a learner has applied a record that the leader's history is known to lack. The learner
+// keeps a copy of what is unproven: see discard.go.
 func (p *pipeline) hasDiverged(n *learner) bool {
-	applied := n.info.CommittedZxid
-	if applied == 0 {
-		return false
-	}
-	// The zxid alone is not enough: after data loss, two tenures can have used the same epoch.
-	if applied > p.proposed || p.history.DivergesAt(n.history, applied.Epoch()) {
-		return true
-	}
-	i := slices.IndexFunc(p.epochEnds, func(end wire.Zxid) bool { return end.Epoch() <= applied.Epoch() })
-	if i < 0 { // the leader's log does not reach back that far
-		return p.history.WasDiscardedByLaterLeader(applied)
-	}
-	return p.epochEnds[i] < applied
+	own := origin.Log{History: p.history, LastZxid: p.proposed, Records: origin.Records{EpochEnds: p.epochEnds}}
+	return own.Find(origin.Log{History: n.history, CommittedZxid: n.info.CommittedZxid}) == origin.Missing
 }
 
 // lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of

@@ -184,13 +184,44 @@ func (r *resizer) begin(step resizeStep, rules []string, out []Effect) []Effect 
 }
 
 // lowerQuorum is the last resort of a leader that has gathered no quorum. It reports whether a smaller one will do.
+//
+// A former standalone server becomes the sole voter, but only once a quorum of its file has stored that rule. Otherwise a
+// partition could separate it from that quorum, which would then make a clone the sole voter too. The learners get the rule
+// before NewEpoch, and store both in that order, so AckEpoch is the proof.
 func (r *resizer) lowerQuorum(out []Effect) (bool, []Effect) {
 	if !r.growsFromStandalone() {
 		return r.relaxQuorum(), out
 	}
-	// The rule is stored before the cluster id, after which a restart could no longer tell that the data were standalone.
+	r.lowersFrom = r.quorum
+	for _, n := range r.learners {
+		n.consents = r.mayConsent(n)
+	}
 	r.countBy(quorum.Config{Voters: []wire.ServerID{r.o.Self}}.Rules())
-	return true, r.publish(out)
+	for _, id := range r.joinOrder {
+		if n := r.learners[id]; n.consents {
+			out = r.sendRules(n, out)
+		}
+	}
+	return true, out
+}
+
+// mayConsent reports whether a learner may make this server the sole voter. It may not if it has made another server the
+// sole voter, which may be serving. That is ruled out if all voters have joined.
+func (r *resizer) mayConsent(n *learner) bool {
+	isAbsent := func(id wire.ServerID) bool { return id != r.o.Self && r.learners[id] == nil }
+	return n.info.Voter || !slices.ContainsFunc(r.config.AllVoters(), isAbsent)
+}
+
+// hasConsent reports whether the learners that pass a test suffice to lower the quorum. It is true if none is being lowered.
+func (t *tenure) hasConsent(test func(*learner) bool) bool {
+	if t.lowersFrom == nil {
+		return true
+	}
+	consenting := map[wire.ServerID]bool{t.o.Self: true}
+	for id, n := range t.learners {
+		consenting[id] = n.consents && test(n)
+	}
+	return t.lowersFrom.IsQuorum(consenting)
 }
 
 // growsFromStandalone reports whether a former standalone server has been joined by a quorum of empty servers or clones,
@@ -202,7 +233,7 @@ func (r *resizer) growsFromStandalone() bool {
 		if !isNew || !n.info.Listed.SharesRules {
 			return false
 		}
-		joined[id] = true
+		joined[id] = r.mayConsent(n)
 	}
 	return r.pos.CountsByFile && r.pos.Origin().Kind == origin.Standalone && r.quorum.IsQuorum(joined)
 }

@@ -50,6 +50,7 @@ type InitialState struct {
 	Integrity                   Integrity
 	ImportState                 importState
 	History                     peermsg.EpochHistory
+	Runs                        peermsg.StandaloneRuns
 	Emptied                     bool // see Log.WasEmptied
 	// since is the value of keySince in the log that this one replaces, which keeps a standalone server's LineageID.
 	since []byte
@@ -77,6 +78,9 @@ func (s InitialState) batch() *leveldb.Batch {
 	}
 	if s.History != nil {
 		b.Put(keyHistory, encodeHistory(s.History))
+	}
+	if s.Runs != nil {
+		b.Put(keyRuns, encodeRuns(s.Runs))
 	}
 	if len(s.since) == 8 {
 		b.Put(keySince, s.since)

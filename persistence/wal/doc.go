@@ -27,8 +27,8 @@
 //	                   index      1 for the first record ever, then one more each
 //	"mformat"          'l' format(u32)
 //	"mlow"             zxid(u64) index(u64) of the last record trimmed; none: nothing was
-//	"mcommitted"       zxid(u64); the last zxid known committed is the larger of this
-//	                   and the last record's
+//	"mcommitted"       zxid(u64); the last zxid known committed is the largest of this,
+//	                   the last record's, and the high watermark's (watermark.go)
 //	"macceptedEpoch"   epoch(u32)
 //	"mcurrentEpoch"    epoch(u32)
 //	"mensembleId"      its bytes
@@ -43,6 +43,8 @@
 //	                   Log.IsIntact. An older version ignores it on a standalone server
 //	"mhistory"         first epoch(u32) number(u64) of each entry of the epoch history, in order
 //	                   (log_history.go). Releases up to commit 2588b20 ignore it
+//	"mruns"            first zxid(u64) id(u64) of each run of a standalone server, in order
+//	                   (log_history.go). Releases up to 0.11.0 ignore it
 //	"madopted"         01 or 02 (create.go): the data were imported, and no
 //	                   epoch was entered since. An older version ignores it
 //	"mpair"            a random id that the snapshot has too. Releases before 0.3.0 ignore it

@@ -54,6 +54,7 @@ type Log struct {
 	accepted, current wire.Epoch
 	ensemble          string
 	history           peermsg.EpochHistory
+	runs              peermsg.StandaloneRuns
 	integrity         Integrity
 	importState       importState
 	pairID            string
@@ -203,6 +204,7 @@ func (l *Log) loadMeta() (err error) {
 	read(keyCurrent, func(v []byte) (err error) { l.current, err = decodeEpoch(v); return })
 	read(keyEnsemble, func(v []byte) error { l.ensemble = string(v); return nil })
 	read(keyHistory, func(v []byte) (err error) { l.history, err = decodeHistory(v); return })
+	read(keyRuns, func(v []byte) (err error) { l.runs, err = decodeRuns(v); return })
 	read(keyIntegrity, func(v []byte) (err error) { l.integrity, err = decodeIntegrity(v); return })
 	read(keyImported, func(v []byte) (err error) { l.importState, err = decodeImportState(v); return })
 	read(keyPairID, func(v []byte) error { l.pairID = string(v); return nil })
@@ -282,6 +284,7 @@ func (l *Log) reset() {
 
 // Close closes the log. Scans in progress end with ErrClosed; Close waits for that.
 func (l *Log) Close() error {
+	unstored := l.storeNotedCommit()
 	if err := l.db.WaitForPendingOps(); err != nil {
 		return err
 	}
@@ -301,5 +304,5 @@ func (l *Log) Close() error {
 	for _, s := range list[1:] {
 		err = errors.Join(err, s.closePermanently())
 	}
-	return errors.Join(err, l.closeWatermark(), l.db.CloseAndUnlock()) // release the base database last, since its file lock protects all segments
+	return errors.Join(err, unstored, l.closeWatermark(), l.db.CloseAndUnlock()) // release the base database last, since its file lock protects all segments
 }

@@ -48,3 +48,42 @@ func decodeHistory(v []byte) (h peermsg.EpochHistory, err error) {
 	}
 	return h, nil
 }
+
+// StandaloneRuns returns the runs of a standalone server that have written the log's records, as far as they are known.
+func (l *Log) StandaloneRuns() peermsg.StandaloneRuns {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.runs
+}
+
+// SetStandaloneRuns durably stores the runs.
+func (l *Log) SetStandaloneRuns(runs peermsg.StandaloneRuns) error {
+	l.write.Lock()
+	defer l.write.Unlock()
+	if slices.Equal(runs, l.runs) {
+		return nil
+	}
+	return l.set(keyRuns, encodeRuns(runs), func() { l.runs = runs })
+}
+
+// keyRuns holds the first zxid (u64) and the random id (u64) of each standalone run, in order.
+var keyRuns = ldb.MetaKey("runs")
+
+func encodeRuns(runs peermsg.StandaloneRuns) (b []byte) {
+	for _, run := range runs {
+		b = append(b, ldb.EncodeUint64Pair(uint64(run.First), run.ID)...)
+	}
+	return b
+}
+
+func decodeRuns(v []byte) (runs peermsg.StandaloneRuns, err error) {
+	const size = 8 + 8
+	for entry := range slices.Chunk(v, size) {
+		first, id, err := ldb.DecodeUint64Pair(entry)
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, peermsg.StandaloneRun{First: wire.Zxid(first), ID: id})
+	}
+	return runs, nil
+}

@@ -87,10 +87,12 @@ func (l *Log) ResetEpochs() error {
 	l.batch.Put(keyCurrent, encodeEpoch(0))
 	l.batch.Delete(keyEnsemble)
 	l.batch.Delete(keyHistory)
+	l.batch.Delete(keyRuns)
 	l.batch.Put(keyIntegrity, []byte{byte(LogIncomplete)})
 	return l.commitMeta(func() {
 		l.current = 0
 		l.history = nil
+		l.runs = nil
 		l.ensemble = ""
 		l.integrity = LogIncomplete
 	})

@@ -4,8 +4,8 @@ import (
 	"troupe/wire"
 )
 
-// SetCommitted stores the last zxid known to be committed, for example at a clean shutdown. In normal operation that is
-// unnecessary, because each appended record carries that zxid. The value never decreases.
+// SetCommitted durably stores the last zxid known to be committed. Each appended record carries that zxid too.
+// The value never decreases.
 func (l *Log) SetCommitted(z wire.Zxid) error {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -13,6 +13,32 @@ func (l *Log) SetCommitted(z wire.Zxid) error {
 		return nil
 	}
 	return l.set(keyCommitted, encodeZxid(z), func() { l.committed = z })
+}
+
+// NoteCommitted is like SetCommitted, but only writes the high watermark, and does not wait for the disk. So it delays no
+// append. The value survives the process at once, and a power loss after the kernel's writeback delay. A log that
+// is never synced has no watermark, and stores the value when it is closed. An imported log ignores the call, because its tree
+// has all imported records, committed or not.
+func (l *Log) NoteCommitted(z wire.Zxid) error {
+	l.write.Lock()
+	defer l.write.Unlock()
+	if l.watermark == nil || l.importState != notImported || z <= l.watermark.current.Committed {
+		return nil
+	}
+	l.watermark.noted = z
+	return l.raiseWatermark()
+}
+
+// storeNotedCommit stores the commit point of NoteCommitted in a log that is about to be closed, and has no watermark for it.
+func (l *Log) storeNotedCommit() error {
+	l.write.Lock()
+	m := l.watermark
+	var noted wire.Zxid
+	if m != nil && m.remove && !l.db.IsClosed() && l.db.WriteFailure() == nil {
+		noted = min(m.noted, l.bounds().last.zxid)
+	}
+	l.write.Unlock()
+	return l.SetCommitted(noted)
 }
 
 // Epochs returns Zab's accepted epoch and current epoch.

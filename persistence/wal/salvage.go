@@ -200,6 +200,7 @@ func PlanSalvage(dir string, snapshot SalvagedSnapshot, w *Watermark) *SalvagePl
 	b.AcceptedEpoch, _ = decodeEpoch(r.meta(keyAccepted))
 	b.CurrentEpoch, _ = decodeEpoch(r.meta(keyCurrent))
 	b.History, _ = decodeHistory(r.meta(keyHistory))
+	b.Runs, _ = decodeRuns(r.meta(keyRuns))
 	b.ImportState, _ = decodeImportState(r.meta(keyImported))
 	b.Integrity, _ = decodeIntegrity(r.meta(keyIntegrity))
 	b.SnapshotZxid = s.CheckpointZxid

@@ -14,7 +14,7 @@ import (
 func (l *Log) Succeed(old *Log, at wire.Zxid, records []schema.Entry) error {
 	old.mu.RLock()
 	begin := InitialState{SnapshotZxid: at, Committed: at, AcceptedEpoch: old.accepted, CurrentEpoch: old.current, ClusterID: old.ensemble,
-		Integrity: old.integrity, ImportState: old.importState, History: old.history, Emptied: old.emptied}
+		Integrity: old.integrity, ImportState: old.importState, History: old.history, Runs: old.runs, Emptied: old.emptied}
 	committed := old.committed
 	pairID := old.pairID
 	since := old.containerAgeBase

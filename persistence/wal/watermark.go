@@ -96,6 +96,7 @@ type WatermarkTracker struct {
 	stored     *Watermark // the stored watermark, which the log must reach; nil if there is none
 	isLiveCopy bool       // the files are an unmodified copy of a running server's
 	current    Watermark
+	noted      wire.Zxid // see Log.NoteCommitted
 	file       *os.File
 	buf        []byte
 }
@@ -151,7 +152,8 @@ func (t *WatermarkTracker) open() (err error) {
 	return t.file.Truncate(int64(len(t.current.encode(nil))))
 }
 
-// verifyWatermark returns an ErrDamaged if the log has lost synced writes.
+// verifyWatermark returns an ErrDamaged if the log has lost synced writes. Otherwise the log takes the
+// watermark's commit point.
 func (l *Log) verifyWatermark() error {
 	if l.watermark == nil || l.watermark.stored == nil {
 		return nil
@@ -165,6 +167,7 @@ func (l *Log) verifyWatermark() error {
 		lost = diskerr.Corruptf("the log is truncated: it has the accepted epoch %d and the current epoch %d, but %d and %d were synced",
 			l.accepted, l.current, w.AcceptedEpoch, w.CurrentEpoch)
 	default:
+		l.committed = max(l.committed, w.Committed)
 		return nil
 	}
 	if !l.isLiveCopy() {
@@ -244,7 +247,7 @@ func (l *Log) raiseWatermark() error {
 	}
 	l.mu.RLock()
 	m.current.LastZxid = l.last.zxid
-	m.current.Committed = min(l.committed, l.last.zxid)
+	m.current.Committed = min(max(l.committed, m.noted), l.last.zxid)
 	m.current.AcceptedEpoch = l.accepted
 	m.current.CurrentEpoch = l.current
 	clear(m.current.ClusterID[copy(m.current.ClusterID[:], l.ensemble):])

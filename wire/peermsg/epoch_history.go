@@ -81,6 +81,15 @@ func (h EpochHistory) ValidUpToEpoch(latest wire.Epoch) EpochHistory {
 	return h
 }
 
+// UpTo returns the prefix of h that ends with the tenure in which z was written. Later tenures may have been abandoned
+// without committing anything.
+func (h EpochHistory) UpTo(z wire.Zxid) EpochHistory {
+	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
+		h = h[:len(h)-1]
+	}
+	return h
+}
+
 // TenureID returns the random number of the tenure that covers an epoch, or 0 if it is not known.
 func (h EpochHistory) TenureID(e wire.Epoch) uint64 {
 	for _, t := range slices.Backward(h) {

@@ -129,6 +129,8 @@ type (
 		Listed ListedRule
 		// HasStandaloneData is true if that handshake has shown standalone data, and the log has not changed since.
 		HasStandaloneData bool `json:"-"`
+		// ReadsRuns is that handshake's Hello.ReadsRuns.
+		ReadsRuns bool `json:"-"`
 	}
 	// NewEpoch asks the learner to accept an epoch.
 	NewEpoch struct {
@@ -406,7 +408,7 @@ var newMessages = func() map[uint64]func() PeerMessage {
 		newMessage[TouchSessions], newMessage[SessionMovedNotice], newMessage[SnapshotBegin], newMessage[SnapshotChunk], newMessage[SnapshotCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],
 		newMessage[QuorumCommit], newMessage[PauseWrites], newMessage[PauseWritesAck], newMessage[ApplyLatency], newMessage[FaultReport],
-		newMessage[QuorumRules],
+		newMessage[QuorumRules], newMessage[RunHistory],
 	} {
 		all[uint64(f().kind())] = f
 	}

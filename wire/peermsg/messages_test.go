@@ -28,6 +28,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 			m.ClusterVersion, m.BlocksAutoFinalize = 0, false // these fields are not encoded
 			m.Listed = ListedRule{}
 			m.HasStandaloneData = false
+			m.ReadsRuns = false
 		}
 		all = append(all, m)
 	}
@@ -89,8 +90,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 		}
 	}
-	if kinds != 41 {
-		t.Errorf("got %d message kinds, want 41", kinds)
+	if kinds != 42 {
+		t.Errorf("got %d message kinds, want 42", kinds)
 	}
 }
 

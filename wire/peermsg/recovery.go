@@ -16,8 +16,20 @@ type Recovery struct {
 	// FormerID is the server whose acknowledged records the disk has, or wire.Nobody if its log was incomplete.
 	FormerID wire.ServerID `json:"former_id"`
 
+	// Log says who has written the recovered disk. Releases up to 0.11.0 do not record it.
+	Log *RecoveredLog `json:"log,omitempty"`
+
 	// Pending says that no leader has chosen or replaced the data yet. The log stores that, as its import flag.
 	Pending bool `json:"pending,omitempty"`
+}
+
+// RecoveredLog is the history of a log that a recovery has turned into a snapshot.
+type RecoveredLog struct {
+	EpochHistory  EpochHistory   `json:"history,omitempty"`
+	Runs          StandaloneRuns `json:"runs,omitempty"`
+	CommittedZxid wire.Zxid      `json:"committed"` // the last record that the server knew to be committed
+	// LastRecordHash identifies the last record of a standalone server's log. It is 0 for other logs.
+	LastRecordHash uint64 `json:"last_hash,omitempty"`
 }
 
 // IsPending reports whether the data wait for their first election. r may be nil.

@@ -63,6 +63,10 @@ type SplitBrainInfo struct {
 	// ComparesFrom is the first zxid at which the member can compare its log with a StandaloneLog, as it does in each
 	// handshake. Releases up to 0.10.0 do not send it.
 	ComparesFrom wire.Zxid `json:"compares_from,omitempty"`
+	// Runs completes EpochHistory for the records that a standalone server has written. Releases up to 0.11.0 send neither
+	// it nor ReadsRuns, which says that the member can decode RunHistory.
+	Runs      StandaloneRuns `json:"runs,omitempty"`
+	ReadsRuns bool           `json:"reads_runs,omitempty"`
 }
 
 // LinkedProcess identifies the process at the other end of a link.

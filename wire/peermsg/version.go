@@ -15,6 +15,7 @@ var minClusterVersion = map[uint8]uint8{
 	(*ApplyLatency)(nil).kind():       7,
 	(*FaultReport)(nil).kind():        schema.ClusterVersionFaultReport,
 	(*QuorumRules)(nil).kind():        8, // and the receiver's Hello must announce it: see ConfigFile
+	(*RunHistory)(nil).kind():         8, // likewise: see Hello.ReadsRuns
 }
 
 // MinClusterVersion returns the cluster version that the receiver of a message must support. An existing kind never gains a field,

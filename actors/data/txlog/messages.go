@@ -35,6 +35,14 @@ type (
 	// SetEpochHistory persists the history of the leaderships that wrote the log's records. Sent by the leader or
 	// follower; not answered.
 	SetEpochHistory struct{ History peermsg.EpochHistory }
+	// SetStandaloneRuns persists which standalone runs wrote the log's records. Sent by the leader or follower; not answered.
+	SetStandaloneRuns struct{ Runs peermsg.StandaloneRuns }
+	// StoreCommitted stores the commit point, without an fsync. Sent by a serving leader or follower, and by the peer once
+	// that role has ended; not answered.
+	StoreCommitted struct{ Zxid wire.Zxid }
+	// SaveTail keeps a copy of uncommitted records that are about to be dropped. Sent by a follower; answered to the sender
+	// by TailSaved.
+	SaveTail struct{ Records []schema.Record }
 	// SetQuorumRules persists the quorum rules of a static membership. Sent by the leader or follower; not answered.
 	SetQuorumRules struct{ Rules []string }
 	// ResetEpochs clears the current epoch of an empty log and marks the log as not intact, because another server has
@@ -71,12 +79,18 @@ type (
 	AcceptedEpochSet struct{ Epoch wire.Epoch }
 	// CurrentEpochSet reports that the epoch from SetCurrentEpoch is durable.
 	CurrentEpochSet struct{ Epoch wire.Epoch }
+	// TailSaved is the reply to SaveTail. The log goes on after an error, because the records are not known to be committed.
+	TailSaved struct {
+		First, Last wire.Zxid
+		Err         error
+	}
 	// Flushed is the reply to Flush: the log's last zxid, epochs and flags, with all earlier writes durable.
 	Flushed struct {
 		AcceptedEpoch, CurrentEpoch wire.Epoch
 		LastZxid                    wire.Zxid
 		EpochEnds                   []wire.Zxid // the last record of each epoch, newest first
 		History                     peermsg.EpochHistory
+		Runs                        peermsg.StandaloneRuns
 		ClusterID                   string
 		LogIntact                   bool // the log has all records that this server has acknowledged
 		OnlyImportedData            bool // all data is imported, and no leader has served it yet

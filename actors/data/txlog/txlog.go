@@ -24,6 +24,10 @@ type Disk interface {
 	SetCurrentEpoch(wire.Epoch) error
 	EpochHistory() peermsg.EpochHistory
 	SetEpochHistory(peermsg.EpochHistory) error
+	StandaloneRuns() peermsg.StandaloneRuns
+	SetStandaloneRuns(peermsg.StandaloneRuns) error
+	NoteCommitted(wire.Zxid) error
+	SaveTruncated([]schema.Record) error
 	SetQuorumRules([]string) error
 	ResetEpochs() error
 	TruncateAfter(wire.Zxid) error
@@ -100,6 +104,13 @@ func (l *Log) Receive(c actor.Context) {
 	case *SetEpochHistory:
 		l.write(c)
 		must(l.disk.SetEpochHistory(m.History))
+	case *SetStandaloneRuns:
+		l.write(c)
+		must(l.disk.SetStandaloneRuns(m.Runs))
+	case *StoreCommitted:
+		must(l.disk.NoteCommitted(m.Zxid))
+	case *SaveTail:
+		c.Respond(&TailSaved{First: m.Records[0].Zxid, Last: m.Records[len(m.Records)-1].Zxid, Err: l.disk.SaveTruncated(m.Records)})
 	case *SetQuorumRules:
 		l.write(c)
 		must(l.disk.SetQuorumRules(m.Rules))
@@ -189,6 +200,7 @@ func (l *Log) position() *Flushed {
 		ends = append(ends, low)
 	}
 	f := &Flushed{LastZxid: l.disk.End(), EpochEnds: ends, History: l.disk.EpochHistory(), ClusterID: l.disk.ClusterID(), LogIntact: l.disk.IsIntact()}
+	f.Runs = l.disk.StandaloneRuns()
 	f.OnlyImportedData, f.UnverifiedImport = l.disk.ImportStatus()
 	f.AcceptedEpoch, f.CurrentEpoch = l.disk.Epochs()
 	return f

@@ -54,6 +54,10 @@ func (d *fakeDisk) SetAcceptedEpoch(e wire.Epoch) error             { return d.o
 func (d *fakeDisk) SetCurrentEpoch(e wire.Epoch) error              { return d.order(wire.Zxid(e)) }
 func (d *fakeDisk) EnterEpoch(e wire.Epoch, _ string) error         { return d.order(wire.Zxid(e)) }
 func (d *fakeDisk) SetQuorumRules([]string) error                   { return d.order(0) }
+func (d *fakeDisk) StandaloneRuns() peermsg.StandaloneRuns          { return nil }
+func (d *fakeDisk) SetStandaloneRuns(peermsg.StandaloneRuns) error  { return d.order(0) }
+func (d *fakeDisk) NoteCommitted(z wire.Zxid) error                 { return d.order(z) }
+func (d *fakeDisk) SaveTruncated([]schema.Record) error             { return d.order(0) }
 func (d *fakeDisk) ResetEpochs() error                              { return d.order(0) }
 func (d *fakeDisk) TruncateAfter(z wire.Zxid) error                 { return d.order(z) }
 func (d *fakeDisk) EpochHistory() peermsg.EpochHistory              { return nil }

@@ -61,7 +61,7 @@ type Follower struct {
 	heavyCommitTimes []time.Duration // when each heavy commit that is not applied yet went to the tree, in order
 	receiving        *snapshotReceipt
 	backlog          *backlogWait // not nil between zab.Serve and role.Serving
-	diverged         bool         // this server has committed records that the leader lacks: its log has diverged
+	commitPoint      role.CommitPoint
 }
 
 // New returns the follower actor.
@@ -118,6 +118,8 @@ func (f *Follower) Receive(c actor.Context) {
 		f.step(c, zab.AcceptedEpochStored{Epoch: m.Epoch})
 	case *txlog.CurrentEpochSet:
 		f.step(c, zab.CurrentEpochStored{Epoch: m.Epoch})
+	case *txlog.TailSaved:
+		f.onTailSaved(m)
 	case *responder.Digest:
 		f.send(c, &peermsg.Digest{JoinAttemptID: f.o.Zab.JoinID, Zxid: m.Zxid, Value: m.Value})
 	case *responder.SessionList:
@@ -232,6 +234,10 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 		c.Send(c.Parent(), &role.QuorumRulesChanged{SetQuorumRules: x})
 	case zab.SetEpochHistory:
 		c.Send(f.o.Log, &txlog.SetEpochHistory{History: x.History})
+	case zab.SetStandaloneRuns:
+		c.Send(f.o.Log, &txlog.SetStandaloneRuns{Runs: x.Runs})
+	case zab.SaveTail:
+		c.Request(f.o.Log, &txlog.SaveTail{Records: x.Records})
 	case zab.LogDiverged:
 		f.onLogDiverged(c, x)
 	case zab.SendDigest:
@@ -268,6 +274,9 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 func (f *Follower) onTick(c actor.Context) {
 	f.timer.Reset(coalesce.Next(f.tickInterval()))
 	f.step(c, zab.Tick{Now: f.now()})
+	if f.zab != nil && f.zab.Serving() {
+		f.commitPoint.Store(c, f.o.Log, f.zab.AppliedZxid())
+	}
 	f.step(c, f.o.SampleMemory())
 	f.reportFaults(c)
 	if t := f.clients.TakeTouchedSessions(); t != nil {

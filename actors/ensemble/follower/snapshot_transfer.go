@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/telemetry/event"
@@ -23,6 +24,8 @@ type IncomingSnapshot interface {
 	KeepReplacedData() (dir string, err error)
 	// SetHistory sets the tenure history that Finish stores with the snapshot.
 	SetHistory(peermsg.EpochHistory)
+	// SetRuns sets the standalone runs that Finish stores with the snapshot.
+	SetRuns(peermsg.StandaloneRuns)
 	// Finish installs the snapshot for the next start. The current data must not be written to afterwards.
 	Finish() error
 	// Abort deletes the chunks stored so far.
@@ -41,6 +44,7 @@ type snapshotReceipt struct {
 	zxid           wire.Zxid
 	digest         uint64
 	history        peermsg.EpochHistory
+	runs peermsg.StandaloneRuns
 	totalBytes     uint64
 	bytesReceived  uint64
 	lastReportAt   time.Time
@@ -58,7 +62,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
 	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(),
-		quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
+		runs: f.zab.LeaderRuns(), quarantine: f.zab.ReplacedDataCopy() != zab.NoCopy, mustQuarantine: f.zab.ReplacedDataCopy() == zab.CopyRequired,
 		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	c.Send(c.Parent(), &role.TurnAwayClients{}) // no connection survives the restart from the snapshot
@@ -75,6 +79,7 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 		return
 	}
 	in.SetHistory(r.history)
+	in.SetRuns(r.runs)
 	if r.quarantine {
 		if err := f.quarantine(in, r.mustQuarantine); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
@@ -101,11 +106,21 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 
 // onLogDiverged logs that this server's log has diverged, and that the leader's snapshot will replace it.
 func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
-	f.diverged = true
 	why := reason.LogDiverged.Format(m.LearnerZxid)
 	event.LogDiverged.Emit(f.o.Events, f.o.Logger).Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.LearnerZxid).
 		Stringer("leaders", m.LeaderZxid).Msg(why)
 	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Reason: why, Zxid: m.LearnerZxid})
+}
+
+// onTailSaved logs where the uncommitted records are that this server has dropped.
+func (f *Follower) onTailSaved(m *txlog.TailSaved) {
+	if m.Err != nil {
+		f.o.Logger.Warn().Str("code", "uncommitted_tail_not_saved").Err(m.Err).Stringer("first", m.First).Stringer("last", m.Last).
+			Msg("cannot keep a copy of the uncommitted records that the leader lacks; they are dropped anyway")
+		return
+	}
+	f.o.Logger.Info().Str("code", "uncommitted_tail_saved").Stringer("first", m.First).Stringer("last", m.Last).
+		Msg("dropping uncommitted records that the leader lacks; a copy is in the file troupe/truncated in dataDir")
 }
 
 // quarantine quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure

@@ -18,6 +18,7 @@ type fakeIncoming struct {
 func (i *fakeIncoming) PutChunk([]byte) error             { i.put++; return i.err }
 func (i *fakeIncoming) KeepReplacedData() (string, error) { return "", i.quarantineErr }
 func (i *fakeIncoming) SetHistory(peermsg.EpochHistory)   {}
+func (i *fakeIncoming) SetRuns(peermsg.StandaloneRuns)    {}
 func (i *fakeIncoming) Finish() error                     { i.finished++; return nil }
 func (i *fakeIncoming) Abort() error                      { i.aborted++; return nil }
 

@@ -66,7 +66,8 @@ type Leader struct {
 	zab            *zab.Leader
 	outbox         *role.Outbox
 	effects        []zab.Effect
-	started        time.Time     // the origin of the monotonic clock; see now
+	started        time.Time // the origin of the monotonic clock; see now
+	commitPoint    role.CommitPoint
 	tickInterval   time.Duration // interval between tick messages
 	sessions       *sessions.Leader
 	clients        *clients.Clients // handles the clients that are connected to this server
@@ -287,6 +288,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		c.Send(c.Parent(), &role.QuorumRulesChanged{SetQuorumRules: f})
 	case zab.SetEpochHistory:
 		c.Send(l.o.Log, &txlog.SetEpochHistory{History: f.History})
+	case zab.SetStandaloneRuns:
+		c.Send(l.o.Log, &txlog.SetStandaloneRuns{Runs: f.Runs})
 	case zab.ReadLog:
 		c.Request(l.o.Log, &txlog.ReadEntries{Peer: f.Peer, JoinID: f.JoinID, After: f.After})
 	case zab.Serve:
@@ -319,7 +322,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.outbox.Flush() // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Cause: f.Cause, Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt,
 			SuspendCandidacy: f.SuspendCandidacy, CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End()})
-	case zab.TruncateLog, zab.SendDigest, zab.LogDiverged:
+	case zab.TruncateLog, zab.SendDigest, zab.SaveTail, zab.LogDiverged:
 		panic(fmt.Sprintf("the leader cannot perform a follower's effect %T", f))
 	}
 }
@@ -354,6 +357,9 @@ func (l *Leader) onTick(c actor.Context) {
 	l.reportDiskFault(c)
 	l.reportBacklogs(c)
 	l.step(c, zab.Tick{Now: l.now()})
+	if l.zab.Serving() {
+		l.commitPoint.Store(c, l.o.Log, l.zab.LastCommitted())
+	}
 	l.renewLeases(c)
 	l.runAutopilot(c)
 	l.correctStoredAddresses(c)

@@ -48,7 +48,7 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	b := &fixture{T: t, root: sys.Root, log: make(chan any, 1000), tree: make(chan any, 1000)}
 	record := func(to chan any) *actor.PID {
 		return sys.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
-			if closing(c) {
+			if _, comesWithAnyTick := c.Message().(*txlog.StoreCommitted); comesWithAnyTick || closing(c) {
 				return
 			}
 			if _, system := c.Message().(actor.SystemMessage); !system {

@@ -99,6 +99,12 @@ func (l *RetainingLog) SetEpochHistory(h peermsg.EpochHistory) error {
 	return l.UpdateLog(func(log *wal.Log) error { return log.SetEpochHistory(h) })
 }
 
+func (l *RetainingLog) SetStandaloneRuns(runs peermsg.StandaloneRuns) error {
+	return l.UpdateLog(func(log *wal.Log) error { return log.SetStandaloneRuns(runs) })
+}
+
+func (l *RetainingLog) NoteCommitted(z wire.Zxid) error           { return l.Log().NoteCommitted(z) }
+func (l *RetainingLog) StandaloneRuns() peermsg.StandaloneRuns    { return l.Log().StandaloneRuns() }
 func (l *RetainingLog) ResetEpochs() error                        { return l.UpdateLog((*wal.Log).ResetEpochs) }
 func (l *RetainingLog) EpochHistory() peermsg.EpochHistory        { return l.Log().EpochHistory() }
 func (l *RetainingLog) Epochs() (accepted, current wire.Epoch)    { return l.Log().Epochs() }

@@ -11,6 +11,7 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // OfflineData is the data of a server that is not running, including records that it has logged but does not know to be
@@ -23,10 +24,11 @@ type OfflineData struct {
 	// UnservedRestore identifies the backup restore that produced this data. It is set only if the server has not entered
 	// an epoch or logged a record since that restore.
 	UnservedRestore metadata.RestoreRecord
+	Fingerprint     peermsg.LogFingerprint // see Data
 }
 
-// applyUncommitted brings the tree to the end of the log. The log records a commit only with a later write, so the last
-// acknowledged write is usually among these records.
+// applyUncommitted brings the tree to the end of the log. After a crash, the last acknowledged writes may be
+// among these records.
 func (d *Data) applyUncommitted() {
 	for _, b := range d.Uncommitted {
 		for i := range b.Records {
@@ -50,7 +52,10 @@ func ReadOfflineData(cfg *config.Config, o persistence.Options, log zerolog.Logg
 		return nil, err
 	}
 	r.applyUncommitted()
-	s := &OfflineData{Tree: r.Tree}
+	if err := r.ComputeFingerprint(); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	s := &OfflineData{Tree: r.Tree, Fingerprint: r.Fingerprint}
 	s.AcceptedEpoch, s.CurrentEpoch = r.Log().Epochs()
 	s.ClusterIDs, err = metadata.RetiredClusterIDs(cfg.DataDir, o.Files)
 	if id := r.Log().ClusterID(); id != "" {

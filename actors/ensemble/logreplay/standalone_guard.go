@@ -76,7 +76,8 @@ func IsEnsembleData(err error) bool { return errors.As(err, new(ensembleDataErro
 
 func errEnsembleData(whose, missing string) error {
 	return ensembleDataError{fmt.Errorf("this server's data belongs to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
-		"To go on without the other servers, stop them, and run 'troupe ensemble recover' here; on a copy of the disk, add --copy", whose, missing)}
+		"To go on without the other servers, stop them, and run 'troupe ensemble recover' here; on a copy of the disk, add --copy. "+
+		"After an earlier recovery, add --again", whose, missing)}
 }
 
 // readAttempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files

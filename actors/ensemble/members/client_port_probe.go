@@ -34,7 +34,20 @@ type clientPortProber struct {
 // PeerHasData implements peer.Ensemble.
 func (p *clientPortProber) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
 	a, hasData := p.probeClientPorts(ctx, id)
-	return hasData, hasData && !a.foundMember
+	return hasData || p.waitsToImport(ctx, id), hasData && !a.foundMember
+}
+
+// waitsToImport reports whether a server has ZooKeeper's files, and waits for its peers before it imports them: see package
+// startup. It neither links nor serves meanwhile. Like a client port, a server that does not answer shows no data.
+func (p *clientPortProber) waitsToImport(ctx context.Context, id wire.ServerID) bool {
+	s, listed := p.view.active.Load().Server(id)
+	if !listed || p.view.hold.CheckDial(s.QuorumAddress()) != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, clientProbeStepTimeout)
+	defer cancel()
+	progress, err := p.o.Network.Requests().Migration(ctx, s.QuorumAddress())
+	return err == nil && progress != nil && progress.IsEmptied && progress.Server == id
 }
 
 // RunsStandalone implements peer.Ensemble.

@@ -129,5 +129,6 @@ func CheckEditedVoters(cfg *config.Config) string {
 		return ""
 	}
 	return fmt.Sprintf("the server.N lines keep no quorum of the present %s, so they cannot take effect, and stopping the other servers "+
-		"stops the ensemble: remove fewer than half of the voters in one edit, or stop all servers and run 'troupe ensemble recover'", active.Describe())
+		"stops the ensemble: remove fewer than half of the voters in one edit, or stop all servers and run 'troupe ensemble recover' "+
+		"(with --again after an earlier recovery)", active.Describe())
 }

@@ -20,7 +20,8 @@ import (
 const machineLookupTimeout = time.Second
 
 var errDialHeld = errors.New("this server does not dial the stored members until one calls, because its server.N lines name none of them: " +
-	"if the ensemble has moved, stop all servers, run 'troupe ensemble recover' on each, and start them. For a test system, add --copy")
+	"if the ensemble has moved, stop all servers, run 'troupe ensemble recover' on each, and start them. For a test system, add --copy. " +
+	"After an earlier recovery, add --again")
 
 // dialHold carries out a membership.Hold, and implements link.DialHold.
 type dialHold struct {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"troupe/actors/config"
@@ -30,7 +31,8 @@ type handshaker struct {
 	warnings  *peerWarnings
 	addresses *addressBook
 
-	sharedSettings func() []peermsg.Setting // the settings that a handshake compares
+	sharedSettings   func() []peermsg.Setting // the settings that a handshake compares
+	sawEnsembleServe atomic.Bool              // a handshake has shown a member that serves
 }
 
 // LinkOptions implements peer.Ensemble.
@@ -85,8 +87,9 @@ func (hs *handshaker) localData() handshake.LocalState {
 	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
 		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog, RecordHash: hs.identity.data.RecordHash}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
-	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery(),
-		EpochHistory: hs.identity.data.Log().EpochHistory()}
+	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{Server: hs.o.Config.MyID, LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery(),
+		EpochHistory: hs.identity.data.Log().EpochHistory(), Runs: hs.identity.data.Log().StandaloneRuns(),
+		Znodes: max(0, hs.o.State.Znodes.Load()-systemZnodes)}
 	if own.Hello.StoredData.ClusterID == "" {
 		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint
 	}
@@ -102,6 +105,9 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 	if hs.o.Network.PeerHello(h.Server) != nil {
 		return err
 	}
+	if !h.Leaderless && h.ClusterID != "" {
+		hs.sawEnsembleServe.Store(true)
+	}
 	switch verdict {
 	case handshake.Accepted:
 		hs.compareSettings(h)
@@ -112,7 +118,11 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 	case handshake.RecoveryConflict:
 		hs.warnings.SetPeerWarning(h.Server, reason.RecoveryConflict.New(err))
 	case handshake.Forked:
-		differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server)
+		if hs.sawEnsembleServe.Load() { // there is no side left to choose, and the members' warnings have the remedy
+			hs.warnings.SetPeerWarning(h.Server, health.Reason{})
+			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", hs.o.Config.MyID, h.Server)
+		}
+		differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server, reason.DescribeLogs(*own.Hello.SplitBrainInfo, *h.SplitBrainInfo))
 		hs.warnings.SetPeerWarning(h.Server, differ)
 		return differ
 	case handshake.UnrelatedData:
@@ -190,6 +200,10 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	secondWinsTie := first.Leaderless == second.Leaderless && second.Server < first.Server
 	if onlySecondServes || secondWinsTie {
 		first, second = second, first
+	}
+	hasNoEnsemble := second.ClusterID == "" || second.ClusterID == node.ImportedClusterID
+	if !first.Leaderless && first.ClusterID != "" && second.Leaderless && hasNoEnsemble {
+		return reason.OtherDataThanEnsemble.New(describeHello(first), describeHello(second), second.Server)
 	}
 	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
 }

@@ -37,6 +37,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 	f.LastZxid = logreplay.LogEnd(log)
 	f.TrimmedZxid = log.TrimmedZxid()
 	f.History = log.EpochHistory()
+	f.Runs = log.StandaloneRuns()
 	f.LogIntact = log.IsIntact()
 	f.StoredClusterID = log.ClusterID()
 	f.Imported = p.identity.ClusterID() == node.ImportedClusterID

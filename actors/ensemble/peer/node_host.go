@@ -142,6 +142,7 @@ func (h host) CloseLinksAndStop() {
 	for _, l := range h.links {
 		h.actorContext.Send(l, &link.Goodbye{})
 	}
+	h.storeCommitted(h.actorContext)
 	// Route the reply through the log actor, so that every applied record is durable before the replica closes the log.
 	h.actorContext.Send(h.o.Log, &txlog.Barrier{To: h.actorContext.Parent(), Message: &Stopped{}})
 }

@@ -36,12 +36,20 @@ func (p *Peer) requestLogFlush(c actor.Context) {
 		p.scheduleStatusReport(c, firstReminder, firstLogged)
 	}
 	p.o.OnElected(wire.Nobody)
+	p.storeCommitted(c)
 	c.Request(p.o.Log, &txlog.Flush{})
+}
+
+// storeCommitted has the log store what the last role has applied since its last tick.
+func (p *Peer) storeCommitted(c actor.Context) {
+	if z := p.position.CommittedZxid; z != 0 {
+		c.Send(p.o.Log, &txlog.StoreCommitted{Zxid: z})
+	}
 }
 
 func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
 	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid,
-		EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
+		EpochEnds: m.EpochEnds, History: m.History, Runs: m.Runs, ClusterID: m.ClusterID,
 		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers,
 		Recovered: p.o.Recovered, CountsByFile: p.servers().CountsByFile()}))
 }

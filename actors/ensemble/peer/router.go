@@ -61,6 +61,7 @@ func (r *router) route(packed []byte) error {
 		info.ClusterVersion = hello.ClusterVersions.High
 		info.Listed = handshake.ListedRule(*hello)
 		info.HasStandaloneData = origin.FromHello(*hello).At(info.LogPosition).Kind == origin.Standalone
+		info.ReadsRuns = hello.ReadsRuns()
 		info.BlocksAutoFinalize = config.PeerHoldsClusterVersion(hello.SharedSettings)
 	}
 	_, votes := m.(*peermsg.Notification)

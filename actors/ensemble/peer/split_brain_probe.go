@@ -86,7 +86,7 @@ func (p *Peer) withLineage(o *link.Options) {
 		other := *h.SplitBrainInfo
 		switch verdict := node.CompareLineage(own, other); {
 		case verdict == node.StandaloneDataMismatch:
-			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
+			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ or cannot be compared", p.o.Self, h.Server)
 		case verdict == node.DuplicateProcess && !own.Duplicate && !other.Duplicate:
 			return fmt.Errorf("server %d has a new address, and lacks writes that it had when it shut down, so it may be a copy of an older disk. "+
 				"If it is a copy, stop it. Otherwise wait: it is admitted %v after that shutdown", h.Server, node.RestartGrace)
@@ -152,11 +152,13 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	case node.QuorumDataLost:
 		return reason.QuorumDataLost.New()
 	case node.StandaloneDataDiffers:
-		return reason.StandaloneDataDiffer.New(p.o.Self, d.Peer)
+		return reason.StandaloneDataDiffer.New(p.o.Self, d.Peer, reason.DescribeLogs(p.lineage(), p.node.LastLineage(d.Peer)))
 	case node.PeersDataDiffer:
-		return reason.StandaloneDataDiffer.New(d.DifferingVoters[0], d.DifferingVoters[1])
+		a := p.node.LastLineage(d.DifferingVoters[0])
+		b := p.node.LastLineage(d.DifferingVoters[1])
+		return reason.StandaloneDataDiffer.New(a.Server, b.Server, reason.DescribeLogs(a, b))
 	case node.StandaloneDataRejected:
-		return reason.ClusterIDMismatch.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone)
+		return reason.OtherDataThanEnsemble.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone, p.o.Self)
 	case node.LogsDiverged:
 		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:

@@ -1,7 +1,6 @@
 package peer
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -79,6 +78,9 @@ func (p *Peer) unavailability() *unavailability {
 	default:
 		why.Text = changed + ". Meanwhile, " + why.Text
 	}
+	if p.node.WasRecoveredBefore() && why.Code != reason.RecoveryConflict.Code() { // a conflict names the flag where it is needed
+		why.Text = reason.AfterRecovery(why.Text)
+	}
 	return &unavailability{d, why}
 }
 
@@ -128,7 +130,9 @@ func (p *Peer) reasonWithDetails(symptom reason.Kind, unreachable ...wire.Server
 	var details []string
 	for _, id := range unreachable {
 		if c := p.o.Ensemble.DataConflict(id); c.Text != "" {
-			conflict = cmp.Or(conflict, c)
+			if conflict.Text == "" || id == p.node.ServingMember() {
+				conflict = c
+			}
 		} else if why := p.o.Ensemble.UnreachableReason(id); why != "" {
 			details = append(details, why)
 		}

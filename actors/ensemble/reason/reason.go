@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"troupe/cluster/health"
+	"troupe/wire/peermsg"
 )
 
 // Kind identifies a reason.
@@ -57,7 +58,8 @@ const (
 	// DigestMismatch says that the servers' trees differ, so that an operator has to choose one. The argument says how
 	// that was detected.
 	DigestMismatch
-	// StandaloneDataDiffer says that two former standalone servers refuse to merge. The arguments are their ids.
+	// StandaloneDataDiffer says that two former standalone servers refuse to merge. The arguments are their ids, and
+	// DescribeLogs.
 	StandaloneDataDiffer
 	// OldEnsembleUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
 	// that it replicates. The format argument lists the errors for that ensemble's servers.
@@ -190,6 +192,9 @@ const (
 	ImportNeedsAll
 	// FormerVotersEmpty is FormerQuorumLost when the given voters run, but are empty.
 	FormerVotersEmpty
+	// OtherDataThanEnsemble is ClusterIDMismatch for a former standalone server and an ensemble that serves. The arguments
+	// describe a member and that server, and give the latter's id.
+	OtherDataThanEnsemble
 	numKinds
 )
 
@@ -241,7 +246,7 @@ var reasonTexts = [numKinds]reasonText{
 		"decide which servers have the correct data, and stop all servers. " +
 			"On each server with wrong data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, " +
 			"and set trustEmptyServers=true for one start. Then start all servers"},
-	StandaloneDataDiffer: {"digest_mismatch", "servers %v and %v each ran standalone, and their data differ; nothing is deleted",
+	StandaloneDataDiffer: {"digest_mismatch", "servers %v and %v each ran standalone, and their data differ or cannot be compared (%v); nothing is deleted",
 		"choose the server whose data to keep, and stop all servers. " +
 			"On the others, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
@@ -283,6 +288,10 @@ var reasonTexts = [numKinds]reasonText{
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
 		"stop the side that should not run, or correct the address that leads from one side to the other. To make one side join the " +
 			"other, see Split brain in 'troupe help recovery'"},
+	OtherDataThanEnsemble: {"cluster_id_mismatch",
+		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the latter; nothing is deleted",
+		"stop server %v, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it again. " +
+			"It then copies the data of the ensemble"},
 	Starting:    {"starting", "this server does not serve clients yet", ""},
 	Restarting:  {"restarting", "this server is restarting after a failure: %v", ""},
 	ApplyLag:    {"apply_lag", "the log entries after zxid %v have waited for a quorum or for the data tree for %v", ""},
@@ -375,6 +384,18 @@ func (k Kind) Format(args ...any) string { return fmt.Sprintf(k.format(), args..
 func (k Kind) New(args ...any) health.Reason {
 	return health.Reason{Code: k.Code(), Text: k.Format(args...)}
 }
+
+// DescribeLogs says which of two servers has what, for StandaloneDataDiffer.
+func DescribeLogs(a, b peermsg.SplitBrainInfo) string {
+	const format = "server %d has %d znodes, up to zxid %v"
+	return fmt.Sprintf(format+", and "+format, a.Server, a.Znodes, a.LastZxid, b.Server, b.Znodes, b.LastZxid)
+}
+
+// AfterRecovery corrects the advice in a text for an ensemble that has been recovered before.
+var AfterRecovery = strings.NewReplacer(
+	"'troupe ensemble recover'", "'troupe ensemble recover --again'",
+	"see 'troupe ensemble recover --help'", "use 'troupe ensemble recover --again': see its --help",
+).Replace
 
 // WithDetails returns the reason with the given details in place of its remedy, if there are any.
 func (k Kind) WithDetails(details []string) health.Reason {

@@ -69,6 +69,7 @@ func (d *disk) readLog() error {
 	d.isUnservedImport = imported && d.Recovery == nil && d.record.ID == ""
 	d.LastZxid = logreplay.LogEnd(log)
 	d.LogIntact = log.IsIntact()
+	d.Log = peermsg.RecoveredLog{EpochHistory: log.EpochHistory(), Runs: log.StandaloneRuns(), CommittedZxid: log.CommittedZxid()}
 	d.ClusterID, err = log.LineageID()
 	if imported { // the servers that were restored from one backup have no other id in common yet
 		d.ClusterID = d.record.ID
@@ -104,6 +105,7 @@ func (d *disk) loadTree() (err error) {
 	if d.data, err = logreplay.ReadOfflineData(d.cfg, unlocked.New().Options(), zerolog.Nop()); err != nil {
 		return err
 	}
+	d.Log.LastRecordHash = d.data.Fingerprint.LastRecordHash
 	var newest int64
 	for _, z := range d.data.Tree.All() {
 		newest = max(newest, z.Mtime)
@@ -154,7 +156,20 @@ func (d *disk) store(r *peermsg.Recovery) (previous []string, err error) {
 	if err := metadata.SaveRestoreRecord(staged.DataDir, nil, record); err != nil {
 		return nil, err
 	}
+	if err := d.keepLostWrites(staged.DataDir, r); err != nil {
+		return nil, err
+	}
 	return datadir.ActivateStagedRestore(d.cfg, suffix)
+}
+
+// keepLostWrites carries the reports of lost writes over to the recovered data, since those still lack the writes. A copy is
+// another ensemble, whose operator has nothing to acknowledge.
+func (d *disk) keepLostWrites(stagedDir string, r *peermsg.Recovery) error {
+	reports, err := metadata.LostWrites(d.cfg.DataDir, nil)
+	if err != nil || len(reports) == 0 || r.Copy {
+		return err
+	}
+	return metadata.SetLostWrites(stagedDir, nil, reports)
 }
 
 // putBack replaces the data of a pending recovery by the previous files.
