@@ -31,21 +31,27 @@ func (p provenance) String() string {
 type diskKind int
 
 const (
-	emptyDisk       diskKind = iota
-	repairedDisk             // a repair has emptied it
-	expectingDisk            // it is empty, and 'troupe ensemble recover' has run on it
-	originalDisk             // the standalone server's; a second one is an identical clone
-	olderClone               // a copy from before the original's last writes
-	bootedClone              // an older clone that has run without clients, and is still shorter than the original
-	longBootedClone          // one that has run until it was longer
-	memberDisk               // of the ensemble into which the original has grown; that of server 2 lags
-	recoveredDisk            // a member's disk after 'troupe ensemble recover'
-	importedDisk             // a backup of the original, restored for an ensemble
+	emptyDisk               diskKind = iota
+	repairedDisk                     // a repair has emptied it
+	expectingDisk                    // it is empty, and 'troupe ensemble recover' has run on it
+	originalDisk                     // the standalone server's; a second one is an identical clone
+	olderClone                       // a copy from before the original's last writes
+	bootedClone                      // an older clone that has run without clients, and is still shorter than the original
+	longBootedClone                  // one that has run until it was longer
+	memberDisk                       // of the ensemble into which the original has grown; that of server 2 lags
+	recoveredDisk                    // a member's disk after 'troupe ensemble recover'
+	importedDisk                     // a backup of the original, restored for an ensemble
+	strangerDisk                     // of an unrelated standalone server, which has the longest log
+	rolledBackDisk                   // of a member that has come back from an old copy, and has served with the one that lags
+	recoveredRolledBackDisk          // that disk after 'troupe ensemble recover'
 	numDiskKinds
+
+	numRelatedKinds = strangerDisk // the kinds that need no second history
 )
 
 func (k diskKind) String() string {
-	return [...]string{"empty", "repaired", "expecting", "original", "older", "booted", "long-booted", "member", "recovered", "import"}[k]
+	return [...]string{"empty", "repaired", "expecting", "original", "older", "booted", "long-booted", "member", "recovered", "import",
+		"stranger", "rolled-back", "recovered-rolled-back"}[k]
 }
 
 func (k diskKind) isEmpty() bool { return k <= expectingDisk }
@@ -81,7 +87,9 @@ func (s *diskSet) record(w *world, p provenance) {
 		return n.disk.clone()
 	}
 	runAlone(original, firstDisk(original, p), false)
+	runAlone(w.nodes[3], *newDisk(w, w.nodes[3]), false)
 	w.write()
+	var oldCopy disk
 	for at, step := range []func(){
 		2: func() {
 			s.byKind[olderClone] = original.disk.clone()
@@ -96,6 +104,7 @@ func (s *diskSet) record(w *world, p provenance) {
 			w.backup = backupOf(original.tree)
 		},
 		7: func() {
+			s.byKind[strangerDisk] = copyOf(w.nodes[3])
 			s.byKind[longBootedClone] = copyOf(w.nodes[2])
 			w.nodes[1].disk.wipe()
 			w.nodes[2].disk.wipe()
@@ -104,7 +113,10 @@ func (s *diskSet) record(w *world, p provenance) {
 				n.boot()
 			}
 		},
-		12: func() { s.members[2] = copyOf(w.nodes[2]) },
+		12: func() {
+			s.members[2] = copyOf(w.nodes[2])
+			oldCopy = w.nodes[1].disk.clone()
+		},
 		14: func() {
 			if len(w.leaders(false)) != 1 {
 				w.fail(RepairAdviceRestoresService, "the original has not grown: %s", w.describeAll())
@@ -113,6 +125,16 @@ func (s *diskSet) record(w *world, p provenance) {
 			s.members[1] = copyOf(w.nodes[1])
 			w.restoreBackup(w.nodes[:1], true)
 			s.byKind[importedDisk] = original.disk.clone()
+			w.nodes[1].install(oldCopy)
+			w.nodes[1].boot()
+			w.nodes[2].boot()
+		},
+		17: func() {
+			if !w.nodes[1].serving {
+				w.fail(RepairAdviceRestoresService, "the old copy does not serve: %s", w.describeAll())
+			}
+			s.byKind[rolledBackDisk] = copyOf(w.nodes[1])
+			s.byKind[recoveredRolledBackDisk] = s.byKind[rolledBackDisk]
 			w.finish = done
 		},
 	} {
@@ -149,7 +171,7 @@ func firstDisk(n *node, p provenance) disk {
 }
 
 // give puts a disk into a server.
-func (s *diskSet) give(n *node, k diskKind) {
+func (s *diskSet) give(n *node, k diskKind, trimmed bool) {
 	var d disk
 	switch {
 	case k.isEmpty():
@@ -160,11 +182,46 @@ func (s *diskSet) give(n *node, k diskKind) {
 		d = s.byKind[k].clone()
 	}
 	d.w = n.w
+	if trimmed {
+		d.trim()
+	}
 	n.install(d)
 	switch k {
 	case repairedDisk:
 		n.disk.markEmptied()
-	case expectingDisk, recoveredDisk:
+	case expectingDisk, recoveredDisk, recoveredRolledBackDisk:
 		n.recover(true)
 	}
+}
+
+// trim moves all committed records but the last into the checkpoint.
+func (d *disk) trim() {
+	n := min(d.log.indexAfter(d.committed), len(d.log.entries)-1)
+	if n <= 0 {
+		return
+	}
+	tree := clone(d.state.tree)
+	for _, e := range d.log.entries[d.log.indexAfter(d.state.zxid):n] {
+		applyTo(tree, &e.record)
+	}
+	e := d.log.entries[n-1]
+	d.state = &state{tree: tree, zxid: e.zxid, last: deliveredRecord{zxid: e.zxid, recordHash: e.hash, cumulativeHash: e.cumulativeHash}}
+	d.log = simLog{entries: d.log.entries[n:], trimmedZxid: e.zxid, trimmedHash: e.cumulativeHash}
+}
+
+// areCompatible reports whether disks make an ensemble that an ordinary procedure starts: a bootstrap, a growth with empty
+// servers or clones that never ran, the restart of an ensemble, a recovery of one history, or a restore.
+func areCompatible(disks []diskKind) bool {
+	count := make(map[diskKind]int)
+	for _, k := range disks {
+		count[k]++
+	}
+	notEmpty := len(disks) - count[emptyDisk]
+	switch {
+	case count[memberDisk] > len(disks)/2:
+		return count[memberDisk] == notEmpty
+	case count[recoveredDisk] > 0:
+		return count[recoveredDisk]+count[expectingDisk] == notEmpty
+	}
+	return count[originalDisk]+count[olderClone] == notEmpty || count[importedDisk] == notEmpty
 }

@@ -11,15 +11,17 @@ import (
 // firstElectionRun judges a first election by the acknowledged writes, and by what the servers tell the operator.
 // checkInterleaved adds that no two leaders accept writes.
 type firstElectionRun struct {
-	w           *world
-	earlier     []string        // the writes that were acknowledged before the run, and are on its disks
-	givenUp     map[string]bool // the writes that the operator has discarded, or knows to be lost
-	silentSince time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
-	decoded     map[logEnd]map[string]bool
-	warnedOf    map[wire.ServerID]bool // the servers that a warning has ever named
-	remedies    int
-	lastFailure time.Duration // by when all servers have started, and the failure is over
-	lastChange  time.Duration // that, or the time of the last remedy
+	w               *world
+	isOrdinary      bool            // all writes must be served, with no remedy and no alarm
+	earlier         []string        // the writes that were acknowledged before the run, and are on its disks
+	givenUp         map[string]bool // the writes that the operator has discarded, or knows to be lost
+	silentSince     time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
+	decoded         map[logEnd]map[string]bool
+	warnedOf        map[wire.ServerID]bool // the servers that a warning has ever named
+	warningsDueFrom time.Duration
+	remedies        int
+	lastFailure     time.Duration // by when all servers have started, and the failure is over
+	lastChange      time.Duration // that, or the time of the last remedy
 }
 
 const (
@@ -72,6 +74,8 @@ func (r *firstElectionRun) watch() {
 	case w.now < r.lastFailure, r.silentSince != 0:
 	case allServe && len(w.leaders(false)) == 1:
 		w.finish = done
+	case w.now >= r.lastChange+remedyTime && r.isOrdinary:
+		w.fail(IntactMajorityServes, "an ordinary start needs an operator: %s", w.describeAll())
 	case w.now >= r.lastChange+remedyTime:
 		r.readLossReports()
 		r.followAdvice()
@@ -88,6 +92,9 @@ func (r *firstElectionRun) checkWrites() {
 		if leader.disk.awaitsRecovery && r.bootstrapped(leader) {
 			w.fail(NoSecondBootstrap, "%v has bootstrapped, although it was told of a recovery: %s", leader, w.describeAll())
 		}
+		if r.isOrdinary {
+			r.checkOrdinary(leader)
+		}
 		for _, name := range r.acknowledged() {
 			if slices.Contains(has, name) || r.givenUp[name] || r.isReported(name, group) {
 				continue
@@ -95,13 +102,24 @@ func (r *firstElectionRun) checkWrites() {
 			if r.silentSince == 0 {
 				r.silentSince = w.now
 			}
-			if w.now > r.silentSince+warningDelay {
+			if w.now > max(r.silentSince, r.warningsDueFrom)+warningDelay {
 				w.fail(LostWritesReported, "%v serves without /%s, and no server says so: %s", leader, name, w.describeAll())
 			}
 			return
 		}
 	}
 	r.silentSince = 0
+}
+
+// checkOrdinary fails the run if a leader lacks an earlier write or reports a loss, whatever the operator is told.
+func (r *firstElectionRun) checkOrdinary(leader *node) {
+	has := leader.topLevelNames()
+	if i := slices.IndexFunc(r.earlier, func(name string) bool { return !slices.Contains(has, name) }); i >= 0 {
+		r.w.fail(IntactMajorityServes, "%v serves without /%s after an ordinary start: %s", leader, r.earlier[i], r.w.describeAll())
+	}
+	if slices.ContainsFunc(r.running(), (*node).reportsLostWrites) {
+		r.w.fail(NoFalseAlarm, "lost writes are reported after an ordinary start: %s", r.w.describeAll())
+	}
 }
 
 // readLossReports exempts the writes that no running server has, if a status reports lost writes. A status does that without
@@ -131,10 +149,10 @@ func (r *firstElectionRun) bootstrapped(leader *node) bool {
 }
 
 // isReported reports whether the operator can see that a group lacks a write: the group warns of a server that has it, or
-// has refused that server, or reports lost writes.
+// has refused that server, or reports lost writes of which a copy exists.
 func (r *firstElectionRun) isReported(name string, group []*node) bool {
-	if slices.ContainsFunc(group, (*node).reportsLostWrites) {
-		r.givenUp[name] = true // a recovery would remove the report, but the operator has seen it
+	if slices.ContainsFunc(group, (*node).reportsLostWrites) && r.w.copies(false)[name] {
+		r.givenUp[name] = true // a remedy may remove the report, but the operator has seen it
 		return true
 	}
 	return slices.ContainsFunc(r.w.nodes, func(holder *node) bool {

@@ -152,6 +152,9 @@ func (r *firstElectionRun) endWait(n *node) bool {
 	switch {
 	case d.Wait.Cause == origin.SilentWithData && namesLost(d.Wait.Servers):
 		return r.restart(those(func(o *node) bool { return o.diagnose().Wait.Cause == origin.SilentWithData }), "restart", func(*node) {})
+	case d.UnavailableCause == lifecycle.StandaloneDataDiffers && namesLost([]wire.ServerID{d.Peer}): // the choice is made
+		r.giveUp(r.w.nodes[d.Peer])
+		return r.restart(r.running(), "restart", func(*node) {})
 	case d.Wait.Cause == origin.ImportNeedsAll && namesLost(d.Wait.Servers):
 		return r.restart(those(func(o *node) bool { return slices.Contains(d.EmptyVoters, o.id) }), "trust", trust)
 	case d.Wait.Cause == origin.MustJoin && len(withData) == 0:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/servers/servertest"
+	"troupe/wire/peermsg"
 )
 
 // firstElection is one case of the exhaustive check. Servers are named by their place in the order of the starts.
@@ -18,9 +19,10 @@ type firstElection struct {
 	lateStarts uint // bit i is set if server i starts more than initLimit after the one before it
 	trusted    bool // the empty servers have trustEmptyServers
 	failure    serverFailure
+	trimmed    bool // each log has only its last record
 }
 
-// serverFailure is the one restart or permanent loss of a case.
+// serverFailure is the one restart, permanent loss or partition of a case.
 type serverFailure struct {
 	kind   failureKind
 	step   int // it follows the start of this server
@@ -33,11 +35,12 @@ const (
 	noFailure     failureKind = ""
 	restartOnce   failureKind = "restart"
 	permanentLoss failureKind = "loss"
+	partition     failureKind = "partition"
 	neverStarts   failureKind = "never starts"
 )
 
 func (c firstElection) String() string {
-	return fmt.Sprintf("%v %v, late starts %b, trusted %t, %+v", c.provenance, c.disks, c.lateStarts, c.trusted, c.failure)
+	return fmt.Sprintf("%v %v, late starts %b, trusted %t, trimmed %t, %+v", c.provenance, c.disks, c.lateStarts, c.trusted, c.trimmed, c.failure)
 }
 
 // failuresOf returns no failure, and each failure of each server that has started, after each start.
@@ -53,19 +56,19 @@ func failuresOf(servers int, mayFail func(step, server int) bool) []serverFailur
 	return all
 }
 
-// threeVoters yields every sequence of three disks, with every choice of gaps, trust and failure.
+// threeVoters yields every sequence of three related disks, with every choice of gaps, trust and failure.
 func threeVoters(yield func(firstElection) bool) {
 	failures := failuresOf(3, func(int, int) bool { return true })
 	for p := range numProvenances {
-		for i := range numDiskKinds * numDiskKinds * numDiskKinds {
-			disks := []diskKind{i % numDiskKinds, i / numDiskKinds % numDiskKinds, i / numDiskKinds / numDiskKinds}
+		for i := range numRelatedKinds * numRelatedKinds * numRelatedKinds {
+			disks := []diskKind{i % numRelatedKinds, i / numRelatedKinds % numRelatedKinds, i / numRelatedKinds / numRelatedKinds}
 			for _, trusted := range []bool{false, true} {
 				if trusted && !slices.ContainsFunc(disks, diskKind.isEmpty) {
 					continue
 				}
 				for _, late := range []uint{0b000, 0b010, 0b100, 0b110} {
 					for _, f := range failures {
-						if !yield(firstElection{p, disks, late, trusted, f}) {
+						if !yield(firstElection{provenance: p, disks: disks, lateStarts: late, trusted: trusted, failure: f}) {
 							return
 						}
 					}
@@ -94,6 +97,62 @@ func fiveVoters(yield func(firstElection) bool) {
 	}
 }
 
+// otherHistories yields three disks among which may be unrelated or rolled-back ones, trimmed or not, with at most one partition.
+func otherHistories(yield func(firstElection) bool) {
+	kinds := []diskKind{emptyDisk, originalDisk, olderClone, bootedClone, memberDisk, recoveredDisk, strangerDisk, rolledBackDisk, recoveredRolledBackDisk}
+	failures := []serverFailure{{kind: noFailure}, {partition, 2, 0}, {partition, 2, 1}, {partition, 2, 2}}
+	for _, p := range []provenance{plain, fromZooKeeper} {
+		for i := range len(kinds) * len(kinds) * len(kinds) {
+			disks := []diskKind{kinds[i%len(kinds)], kinds[i/len(kinds)%len(kinds)], kinds[i/len(kinds)/len(kinds)]}
+			for _, late := range []uint{0b000, 0b100} {
+				for _, f := range failures {
+					for _, trimmed := range []bool{false, true} {
+						if !yield(firstElection{provenance: p, disks: disks, lateStarts: late, failure: f, trimmed: trimmed}) {
+							return
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// ordinaryStarts yields the cases that must serve without a remedy, which a stride over the other cases would rarely meet.
+func ordinaryStarts(yield func(firstElection) bool) {
+	for _, cases := range []iter.Seq[firstElection]{threeVoters, fiveVoters} {
+		for c := range cases {
+			if !c.isOrdinary() || c.trusted {
+				continue
+			}
+			for _, c.trimmed = range []bool{false, true} {
+				if !yield(c) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// partitionedGrowth yields five voters that start in time, and a partition of each just after the last start.
+func partitionedGrowth(yield func(firstElection) bool) {
+	for c := range fiveVoters {
+		if !c.isOrdinary() {
+			continue
+		}
+		for server := range 5 {
+			c.failure = serverFailure{partition, 4, server}
+			if !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// isOrdinary reports whether all voters start in time, with compatible disks.
+func (c firstElection) isOrdinary() bool {
+	return c.lateStarts == 0 && c.failure.kind == noFailure && areCompatible(c.disks)
+}
+
 // mixes yields the multisets of a size.
 func mixes(kinds []diskKind, size int) iter.Seq[[]diskKind] {
 	return func(yield func([]diskKind) bool) {
@@ -117,16 +176,17 @@ const (
 )
 
 // run simulates a case. The seed draws the servers' ids, the latencies, and the moment of the failure within its step.
-func (c firstElection) run(seed int, disks *diskSet, trace func(string)) error {
+func (c firstElection) run(seed int, disks *diskSet, bug PlantedBug, trace func(string)) error {
 	script := func(w *world) {
 		r := newFirstElectionRun(w)
+		r.isOrdinary = c.isOrdinary()
 		servers := make([]*node, len(c.disks))
 		var at time.Duration
 		for i, id := range w.rnd.Perm(len(c.disks)) {
 			n := w.nodes[id]
 			servers[i] = n
 			w.configure(n)
-			disks.give(n, c.disks[i])
+			disks.give(n, c.disks[i], c.trimmed)
 			n.trustsEmptyServers = c.trusted && c.disks[i].isEmpty()
 			r.expect(n)
 			w.tracef("%v has the disk %v", n, c.disks[i])
@@ -137,6 +197,10 @@ func (c firstElection) run(seed int, disks *diskSet, trace func(string)) error {
 			switch f := c.failure; {
 			case f.kind == neverStarts && f.server == i:
 				n.decommissioned = true
+			case f.kind == partition && f.step == i:
+				w.at(at, n.boot)
+				w.at(at+w.randUpTo(1500*time.Millisecond), func() { partitionUnnoticed(w, servers[f.server], longGap) })
+				gap += longGap
 			case f.kind == restartOnce && f.step == i, f.kind == permanentLoss && f.step == i:
 				w.at(at+w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, gap})), func() { r.fail(servers[f.server], f.kind) })
 				fallthrough
@@ -147,9 +211,14 @@ func (c firstElection) run(seed int, disks *diskSet, trace func(string)) error {
 		}
 		r.lastFailure = at
 		r.lastChange = at
+		// A quorum of members elects as Zab does, and cannot know of another history before it has met that server.
+		if slices.ContainsFunc(c.disks, func(k diskKind) bool { return k >= numRelatedKinds }) {
+			r.warningsDueFrom = at - longGap
+		}
 		r.watch()
 	}
-	_, err := Run(Options{Seed: uint64(seed), Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Servers: len(c.disks)}, Trace: trace, script: script})
+	_, err := Run(Options{Seed: uint64(seed), Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Servers: len(c.disks)}, PlantedBug: bug,
+		Trace: trace, script: script})
 	return err
 }
 
@@ -166,17 +235,26 @@ func TestFirstElection(t *testing.T) {
 	if os.Getenv("TROUPE_SIM_TRACE") != "" {
 		trace = func(line string) { fmt.Println(line) }
 	}
-	for name, cases := range map[string]iter.Seq[firstElection]{"three": threeVoters, "five": fiveVoters} {
+	for name, group := range map[string]struct {
+		cases   iter.Seq[firstElection]
+		density int // how many times more of its cases run
+	}{
+		"three": {threeVoters, 1}, "five": {fiveVoters, 1}, "histories": {otherHistories, 1}, "ordinary": {ordinaryStarts, 8}, "partition": {partitionedGrowth, 8},
+	} {
+		stride := stride
+		if group.density > 1 {
+			stride = stride/group.density | 1 // an odd stride meets both values of each choice
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			seed, runs, failures := -1, 0, 0
-			for c := range cases {
+			for c := range group.cases {
 				seed++
 				if only != seed && (only >= 0 || seed%stride != first%stride) {
 					continue
 				}
 				runs++
-				if err := c.run(seed, &sets[c.provenance], trace); err != nil {
+				if err := c.run(seed, &sets[c.provenance], NoPlantedBug, trace); err != nil {
 					if failures++; failures <= 40 {
 						t.Errorf("TROUPE_SIM_SEED=%d: %v: %v", seed, c, err)
 					}
@@ -184,5 +262,25 @@ func TestFirstElection(t *testing.T) {
 			}
 			t.Logf("%d of %d cases ran, and %d failed", runs, seed+1, failures)
 		})
+	}
+}
+
+// A warning or a refusal is no excuse when nothing has gone wrong.
+func TestFirstElection_DemandsServiceOfOrdinaryStarts(t *testing.T) {
+	sets, err := diskSets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := firstElection{disks: []diskKind{olderClone, olderClone, originalDisk}, trimmed: true}
+	if err := c.run(0, &sets[plain], NoPlantedBug, nil); err != nil {
+		t.Errorf("without a bug: %v", err)
+	}
+	if c.run(0, &sets[plain], BootstrapWithoutWaiting, nil) == nil {
+		t.Error("the check accepts an election that waits for no silent voter")
+	}
+	refused := sets[plain]
+	refused.byKind[olderClone].runs = peermsg.StandaloneRuns{}.Begin(0, 1)
+	if c.run(0, &refused, NoPlantedBug, nil) == nil {
+		t.Error("the check accepts the refusal of every clone")
 	}
 }
