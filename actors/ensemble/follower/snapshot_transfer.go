@@ -44,7 +44,7 @@ type snapshotReceipt struct {
 	zxid           wire.Zxid
 	digest         uint64
 	history        peermsg.EpochHistory
-	runs peermsg.StandaloneRuns
+	runs           peermsg.StandaloneRuns
 	totalBytes     uint64
 	bytesReceived  uint64
 	lastReportAt   time.Time

@@ -10,7 +10,6 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
-	"troupe/wire"
 )
 
 // loseLastWrite has servers 1 and 2 come back from copies that precede the last write, and serve. Server 0, which has that
@@ -22,7 +21,7 @@ func loseLastWrite(t *testing.T) *resizable {
 	old := t.TempDir()
 	require.NoError(t, os.CopyFS(old, os.DirFS(filepath.Join(r.data(1), "troupe"))))
 	r.up(1, 2)
-	r.use(0, r.creating(mark, wire.ModePersistent))
+	r.put(0, mark)
 	r.stop(0, 1, 2)
 	r.wipe(1, 2)
 	for _, i := range []int{1, 2} {
