@@ -26,7 +26,7 @@ func TestServer_AsPID1ReapsOrphansAndHandlesSIGTERM(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := cmdtest.WriteConfig(t, "dataDir="+dir, fmt.Sprintf("clientPort=%d", ports[0]), "clientPortAddress=127.0.0.1")
+	cfg := cmdtest.WriteConfig(t, "dataDir="+dir, fmt.Sprintf("clientPort=%d", ports[0]), "clientPortAddress=127.0.0.1", "admin.enableServer=false")
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
 		t.Fatal(err)

@@ -202,5 +202,5 @@ func TestStart_ReportsWhyTheServerFailed(t *testing.T) {
 	cfg := cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), fmt.Sprintf("clientPort=%d", port), "clientPortAddress=127.0.0.1")
 	cmdtest.Expect(t, 1, "address already in use", "start", cfg)
 	cmdtest.Expect(t, 1, "no server runs on", "status", cfg)
-	cmdtest.Expect(t, 1, "clientPort=0", "start", cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPort=0"))
+	cmdtest.Expect(t, 1, "clientPort=0", "start", cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPort=0", "admin.enableServer=false"))
 }

@@ -48,8 +48,9 @@ func TestServerWithoutConfig_KeepsItsPortsAndGivesAdviceThatWorks(t *testing.T) 
 	shell(home, `troupe stop; troupe server --port `+port+` --admin-port `+otherPort+` &
 		until troupe status --port `+port+`; do kill -0 $!; sleep 0.1; done; troupe stop; wait`, "")
 	shell(home, "troupe restart", `:`+port+`.*\n.*console is at \S+:`+otherPort)
-	// If another process has port 8080, the warning names it.
-	shell(home, "export JVMFLAGS=-Dzookeeper.admin.serverPort=8080; troupe restart", `:8080\b`)
+	// A port that equals the default counts too. The address keeps the test off the README's server, which has 127.0.0.1.
+	// Either the console's address or the warning that it is taken names the port.
+	shell(home, "export JVMFLAGS='-Dzookeeper.admin.serverPort=8080 -Dzookeeper.admin.serverAddress=127.80.80.1'; troupe restart", `:8080\b`)
 
 	elsewhere := t.TempDir()
 	advice = shell(elsewhere, "troupe stop", `still runs on `+regexp.QuoteMeta(home)+`.*: (.*)`)[1]
