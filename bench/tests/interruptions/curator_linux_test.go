@@ -1,0 +1,233 @@
+package interruptions
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/actors/security/certtest"
+	"troupe/bench/servers"
+	"troupe/bench/servers/lan"
+	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
+)
+
+const (
+	voters      = 3
+	clientHost  = 0 // on the LAN; server i is host i+1
+	tlsPort     = 2281
+	waitTimeout = 2 * time.Minute
+	// runVariable passes a run to the process that performs it, in a network of its own.
+	runVariable = "TROUPE_INTERRUPTIONS_RUN"
+)
+
+// run has the programs of a run, which cannot be fetched from within the private network.
+type run struct {
+	Kind                                     servers.Kind
+	Binary, ServerClassPath, ClientClassPath string
+	TLS, AllFaults                           bool
+}
+
+func TestMain(m *testing.M) {
+	if os.Getenv(runVariable) == "" {
+		os.Exit(servertest.Run(m))
+	}
+	inside, status, err := lan.Private()
+	switch {
+	case err != nil:
+		fmt.Fprintln(os.Stderr, err)
+		status = 1
+	case inside:
+		status = m.Run()
+	}
+	os.Exit(status)
+}
+
+// faults are well below syncLimit, which is 10 s. The first also runs without TROUPE_MATRIX.
+var faults = []struct {
+	name        string
+	killsLeader bool
+	inject      func(s *site, leader int)
+}{
+	{name: "the leader's machine pauses for 3 s", inject: func(s *site, leader int) { s.pause(leader, 3*time.Second) }},
+	{name: "the leader's machine pauses for 1.5 s", inject: func(s *site, leader int) { s.pause(leader, 1500*time.Millisecond) }},
+	{name: "no packets between the servers for 3 s", inject: func(s *site, _ int) { s.dropPackets(clientHost+1, 3*time.Second) }},
+	{name: "no packets at all for 5 s", inject: func(s *site, _ int) { s.dropPackets(clientHost, 5*time.Second) }},
+	{name: "the leader is killed", killsLeader: true, inject: (*site).kill},
+}
+
+func TestCurator_KeepsItsLeadership(t *testing.T) {
+	if encoded := os.Getenv(runVariable); encoded != "" {
+		var r run
+		require.NoError(t, json.Unmarshal([]byte(encoded), &r))
+		r.injectFaults(t)
+		return
+	}
+	servertest.SkipUnlessLong(t)
+	curator := servertest.CuratorClassPath(t)
+	classes, err := servertest.CompileJava("testdata", curator)
+	require.NoError(t, err)
+	r := run{Kind: servers.Troupe, ClientClassPath: classes + ":" + curator, AllFaults: os.Getenv("TROUPE_MATRIX") == "all"}
+	if os.Getenv("TROUPE_TARGET") == string(servers.Apache) {
+		r.Kind = servers.Apache
+		r.ServerClassPath = servertest.ClassPathOf(t, servertest.NewestApacheVersion)
+	} else {
+		r.Binary = servertest.TroupeBinary(t)
+	}
+	t.Run("plaintext", r.inOwnProcess)
+	if r.AllFaults {
+		r.TLS = true
+		t.Run("TLS", r.inOwnProcess)
+	}
+}
+
+func (r run) inOwnProcess(t *testing.T) {
+	encoded, err := json.Marshal(r)
+	require.NoError(t, err)
+	self, err := os.Executable()
+	require.NoError(t, err)
+	cmd := exec.CommandContext(t.Context(), self, "-test.run=^TestCurator_KeepsItsLeadership$", "-test.timeout=20m", "-test.v")
+	cmd.Env = append(os.Environ(), runVariable+"="+string(encoded))
+	output, err := cmd.CombinedOutput()
+	t.Logf("%s", output)
+	require.NoError(t, err)
+}
+
+func (r run) injectFaults(t *testing.T) {
+	s := startSite(t, r)
+	clients := startLatches(t, r.ClientClassPath, s.connectString, s.clientProperties)
+	before := clients.settle(t)
+	for n, fault := range faults {
+		if n > 0 && !r.AllFaults {
+			break
+		}
+		leader := s.awaitLeader()
+		fault.inject(s, leader)
+		s.awaitLeader()
+		after := clients.settle(t)
+		disturbed := 0
+		for i, c := range after {
+			// ZooKeeper disconnects the clients of all servers for an election.
+			mayNotice := fault.killsLeader && (before[i].host == lan.IP(leader+1) || r.Kind == servers.Apache)
+			if len(c.wrong) > 0 || len(c.noticed) > 0 && !mayNotice {
+				t.Errorf("%s, on %s: client %d on %s has seen %q", fault.name, lan.IP(leader+1), i, before[i].host, append(c.wrong, c.noticed...))
+			}
+			if len(c.noticed) > 0 {
+				disturbed++
+			}
+		}
+		t.Logf("%s: %d of %d clients have noticed", fault.name, disturbed, numClients)
+		before = after
+	}
+	require.NoError(t, s.ensemble.CheckNoAlarm())
+}
+
+// site is an ensemble on a LAN.
+type site struct {
+	t                *testing.T
+	ensemble         *mesh.Ensemble
+	network          *lan.LAN
+	connectString    string
+	clientProperties []string
+}
+
+func startSite(t *testing.T, r run) *site {
+	network, err := lan.New(voters, 1)
+	require.NoError(t, err)
+	s := &site{t: t, network: network}
+	spec := servers.EnsembleSpec{Kind: r.Kind, Dir: t.TempDir(), Servers: voters, Binary: r.Binary, ClassPath: r.ServerClassPath}
+	if r.TLS {
+		spec.Config = s.configureTLS()
+	}
+	s.ensemble, err = mesh.New(mesh.Spec{EnsembleSpec: spec, Partitionable: true, LAN: network})
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		for i, server := range s.ensemble.Servers {
+			if t.Failed() && server != nil {
+				t.Logf("the log of %s:\n%s", lan.IP(i+1), server.LogTail())
+			}
+		}
+		require.NoError(t, s.ensemble.Kill())
+	})
+	require.NoError(t, s.ensemble.Start(wait.WithTimeout(t, waitTimeout)))
+	if !r.TLS {
+		s.connectString = strings.Join(s.ensemble.Addrs(0), ",")
+	}
+	return s
+}
+
+// configureTLS prepares mutual TLS for the clients and between the servers, and returns the lines for zoo.cfg.
+func (s *site) configureTLS() (config []string) {
+	var hosts, addresses []string
+	for i := range voters {
+		hosts = append(hosts, lan.IP(i+1))
+		addresses = append(addresses, fmt.Sprint(lan.IP(i+1), ":", tlsPort))
+	}
+	s.connectString = strings.Join(addresses, ",")
+	dir := s.t.TempDir()
+	ca := certtest.NewCA(s.t, "ca")
+	certtest.Write(s.t, dir, map[string][]byte{
+		"ca.pem":     ca.CertificatePEM(),
+		"server.pem": ca.Issue(s.t, certtest.NamedTemplate("server", hosts...)).PEM(s.t),
+		"client.pem": ca.Issue(s.t, certtest.NamedTemplate("client", lan.IP(clientHost))).PEM(s.t),
+	})
+	s.clientProperties = []string{"-Dzookeeper.client.secure=true", "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+		"-Dzookeeper.ssl.keyStore.location=" + filepath.Join(dir, "client.pem"), "-Dzookeeper.ssl.trustStore.location=" + filepath.Join(dir, "ca.pem")}
+	config = []string{fmt.Sprint("secureClientPort=", tlsPort), "sslQuorum=true", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"}
+	for _, prefix := range []string{"ssl.", "ssl.quorum."} {
+		config = append(config, prefix+"keyStore.location="+filepath.Join(dir, "server.pem"), prefix+"trustStore.location="+filepath.Join(dir, "ca.pem"))
+	}
+	return config
+}
+
+// awaitLeader waits until one server leads and all others follow, and returns the leader's index.
+func (s *site) awaitLeader() (leader int) {
+	ctx := wait.WithTimeout(s.t, waitTimeout)
+	wait.Within(s.t, waitTimeout, "all servers serve", func() bool {
+		var err error
+		leader, err = s.ensemble.Leader(ctx)
+		require.NoError(s.t, err)
+		return len(s.ensemble.Followers(ctx)) == voters-1
+	})
+	return leader
+}
+
+// pause suspends a server's machine, whose kernel then acknowledges no packet either.
+func (s *site) pause(server int, duration time.Duration) {
+	require.NoError(s.t, s.ensemble.Servers[server].Signal(syscall.SIGSTOP))
+	for host := range voters + 1 {
+		s.network.SetQuality(host, server+1, lan.Blackhole)
+		s.network.SetQuality(server+1, host, lan.Blackhole)
+	}
+	time.Sleep(duration)
+	s.network.Heal()
+	require.NoError(s.t, s.ensemble.Servers[server].Signal(syscall.SIGCONT))
+}
+
+// dropPackets drops all packets between the hosts from firstHost on.
+func (s *site) dropPackets(firstHost int, duration time.Duration) {
+	for from := firstHost; from <= voters; from++ {
+		for to := firstHost; to <= voters; to++ {
+			s.network.SetQuality(from, to, lan.Blackhole)
+		}
+	}
+	time.Sleep(duration)
+	s.network.Heal()
+}
+
+// kill kills the leader, and starts it again when it has been replaced.
+func (s *site) kill(leader int) {
+	ctx := wait.WithTimeout(s.t, waitTimeout)
+	require.NoError(s.t, s.ensemble.Servers[leader].Kill())
+	_, err := s.ensemble.Leader(ctx)
+	require.NoError(s.t, err)
+	require.NoError(s.t, s.ensemble.Start(ctx, leader))
+}

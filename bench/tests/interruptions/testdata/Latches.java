@@ -1,0 +1,80 @@
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.leader.LeaderLatch;
+import org.apache.curator.framework.recipes.leader.LeaderLatchListener;
+import org.apache.curator.retry.ExponentialBackoffRetry;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
+
+/**
+ * java Latches HOSTS CLIENTS WRITERS: each client leads an election of its own, and the first ones also write. Prints lines
+ * of the form "CLIENT EVENT DETAIL", and ends with its standard input.
+ */
+final class Latches {
+    private static final Pattern SERVER = Pattern.compile("remoteserver:[^/]*/([0-9.]+):");
+
+    private static void tell(int client, String event, Object detail) {
+        System.out.println(client + " " + event + " " + detail);
+    }
+
+    private static ZooKeeper handle(CuratorFramework client) {
+        try {
+            return client.getZookeeperClient().getZooKeeper();
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static CuratorFramework lead(String hosts, int number) throws Exception {
+        CuratorFramework client = CuratorFrameworkFactory.newClient(hosts, new ExponentialBackoffRetry(1000, 3));
+        client.getConnectionStateListenable().addListener((c, state) -> {
+            Matcher server = SERVER.matcher(handle(c).toString());
+            tell(number, state.name(), server.find() ? server.group(1) : "-");
+        });
+        client.start();
+        client.blockUntilConnected();
+        LeaderLatch latch = new LeaderLatch(client, "/election-" + number);
+        latch.addListener(new LeaderLatchListener() {
+            @Override
+            public void isLeader() {
+                tell(number, "leads", "-");
+            }
+
+            @Override
+            public void notLeader() {
+                tell(number, "revoked", "-");
+            }
+        });
+        latch.start();
+        return client;
+    }
+
+    /** Writes without Curator's retries, which would hide a failure. */
+    private static void write(CuratorFramework client, int number, String path) {
+        while (true) {
+            try {
+                Thread.sleep(200);
+                tell(number, "wrote", handle(client).setData(path, new byte[100], -1).getVersion());
+            } catch (KeeperException e) {
+                tell(number, "failed", e.code());
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    public static void main(String[] args) throws Exception {
+        for (int i = 0; i < Integer.parseInt(args[1]); i++) {
+            int number = i;
+            CuratorFramework client = lead(args[0], number);
+            if (number < Integer.parseInt(args[2])) {
+                String path = client.create().idempotent().forPath("/state-" + number, new byte[0]);
+                new Thread(() -> write(client, number, path)).start();
+            }
+        }
+        System.in.readAllBytes();
+        System.exit(0);
+    }
+}
