@@ -35,7 +35,8 @@ type requestsRun struct {
 func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
 	load := history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration,
-		UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads}
+		UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads,
+		SyncBeforeJournalList: o.Target == string(servers.Apache)}
 	if o.Workload == applicationWorkload {
 		load.RetryPause = o.OpInterval
 		load.ConnectTimeout = 2 * time.Second // the command may load the machine

@@ -45,7 +45,7 @@ func correctRun() *RunRecord {
 		},
 	}
 	for _, add := range []func(*RunRecord, clients.Tree){addPipelinedWrites, addMultis, addLockHolders, addWatches, addUnreadWatch, addMissedWatch,
-		addIncrements, addSessionLifetimes, addEarlyExpiry, addCleanupDeletes, addChildListing, addExpiringZnodes, addSetACLs, addConflictingAppends} {
+		addIncrements, addSessionLifetimes, addEarlyExpiry, addCleanupDeletes, addChildListing, addExpiringZnodes, addSetACLs, addConflictingAppends, addJournal} {
 		add(e, tree)
 	}
 	fillStatCounts(tree)
@@ -268,9 +268,10 @@ func addMissedWatch(e *RunRecord, _ clients.Tree) {
 // fault.
 func addEarlyExpiry(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
-	e.Outages = append(e.Outages, Outage{Start: 40 * s, End: 42 * s})
+	e.Outages = append(e.Outages, Outage{Start: 40 * s, End: 46 * s})
 	e.Ops = append(e.Ops,
 		history.Op{Session: 64, Kind: history.CreateEphemeral, Path: "/l/64", Timeout: 4 * s, Start: 41 * s, End: 41 * s, Outcome: history.Succeeded, Zxid: 83},
+		history.Op{Session: 64, Kind: history.StaleRead, Path: "/l", Start: 43 * s, End: 43 * s, Outcome: history.Succeeded, Error: "without a leader"},
 		history.Op{Session: 64, Kind: history.SessionExpired, Start: 44*s + s/2, End: 44*s + s/2, Outcome: history.Succeeded})
 }
 

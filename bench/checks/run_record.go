@@ -54,6 +54,8 @@ var AllChecks = []Check{
 		Guarantee: "each sequential create produces exactly one znode"},
 	{Name: "order", Summary: "a session's requests are applied in order", findViolations: checkCommitOrder,
 		Guarantee: "the requests of a session are committed in the order in which it sends them, and none is skipped"},
+	{Name: "journal", Summary: "no write is doubled, late or reordered", findViolations: checkJournals,
+		Guarantee: "pipelined sequential creates and multis are applied once and in order, and never after their client has moved and found them missing"},
 	{Name: "lifetimes", Summary: "ephemeral znodes live as long as their session", findViolations: checkSessionLifetimes,
 		Guarantee: "ephemeral znodes exist while their session is alive, and are deleted on every server soon after it ends"},
 	{Name: "exclusive", Summary: "a lock never has two owners", findViolations: checkMutualExclusion,

@@ -120,12 +120,18 @@ var spoilings = []mutation{
 
 	{"a create was skipped, but later requests are applied", "order", onOp("clear push", func(o *history.Op) { o.Outcome = history.Refused })},
 
+	{"a multi is applied twice", "journal", listing("third listing", "5-0000000012")},
+	{"a create is applied after its client has checked", "journal", listing("third listing", "3-0000000012")},
+
 	{"an ephemeral is gone while its session lives", "lifetimes", onOp("living", func(o *history.Op) { o.Czxid = 0 })},
 	{"an ephemeral outlives its session's closing", "lifetimes", onOp("closed", func(o *history.Op) { o.Czxid = 80 })},
 	{"an ephemeral outlives its session's timeout", "lifetimes", onOp("left", func(o *history.Op) { o.Start += 2 * time.Second; o.End = o.Start })},
 	{"an ephemeral outlives its timeout without a leader change", "lifetimes", func(e *RunRecord) { e.LeaderObservations = e.LeaderObservations[:2] }},
 	{"a session expires early", "lifetimes", onOp("dead", func(o *history.Op) { o.End -= 3 * time.Second })},
 
+	{"a server without a leader answers an expired session", "lifetimes",
+		onOp("without a leader", func(o *history.Op) { o.Start, o.End = 45*time.Second, 45*time.Second })},
+	{"a session expires soon after a write, during a fault", "lifetimes", onOp("without a leader", func(o *history.Op) { o.Kind = history.WriteWatched })},
 	{"a session expires half a second early, without a fault", "lifetimes", func(e *RunRecord) { e.Outages = nil }},
 
 	{"a second holder before the first has left", "exclusive", onOp("hold 2", func(o *history.Op) { o.Start, o.End = 92, 92 })},

@@ -19,7 +19,7 @@ type sessionLife struct {
 	path            string // path of the session's ephemeral znode
 	timeout         time.Duration
 	createdAt       time.Duration // when the create of the ephemeral was acknowledged
-	lastHeardAt     time.Duration // when the session sent the last request that was answered
+	aliveUntil      time.Duration // the earliest time at which the session may expire, given its answered requests
 	closeSentAt     time.Duration // when the client sent closeSession
 	endedAt         time.Duration // when the session ended: by a close, a dropped connection or expiry
 	closed          bool          // the close was acknowledged
@@ -29,22 +29,20 @@ type sessionLife struct {
 }
 
 // sessionLives returns what the history shows about each session's lifetime, by session number.
-func sessionLives(ops []history.Op) map[int]*sessionLife {
+func sessionLives(e *RunRecord) map[int]*sessionLife {
 	all := make(map[int]*sessionLife)
-	for i := range ops {
-		o := &ops[i]
+	for i := range e.Ops {
+		o := &e.Ops[i]
 		l := all[o.Session]
 		if l == nil {
 			l = &sessionLife{}
 			all[o.Session] = l
 		}
-		if o.Outcome == history.Succeeded && !o.IsEvent() && o.Kind != history.Close {
-			l.lastHeardAt = max(l.lastHeardAt, o.Start)
-			l.lastHeard = o
-		}
 		switch o.Kind {
 		case history.CreateEphemeral:
 			l.path, l.timeout = o.Path, o.Timeout
+			l.aliveUntil = o.Timeout // the session has begun within the run
+			l.lastHeard = o
 			if o.Outcome == history.Succeeded {
 				l.createdAt = o.End
 				l.create = o
@@ -59,25 +57,32 @@ func sessionLives(ops []history.Op) map[int]*sessionLife {
 			l.end = o
 			l.expiryNoticedAt, l.endedAt = o.End, o.End
 		}
+		if o.Outcome != history.Succeeded || o.IsEvent() || o.Kind == history.Close {
+			continue
+		}
+		if until := o.Start + e.leaseAfter(o, l.timeout); until > l.aliveUntil {
+			l.aliveUntil = until
+			l.lastHeard = o
+		}
 	}
 	return all
 }
 
 // checkSessionLifetimes checks that an ephemeral znode exists while its session is alive, and is deleted once the session is closed
-// or has timed out. A leader change restarts every session's timeout.
+// or has timed out. A leader change may restart every session's timeout.
 func checkSessionLifetimes(e *RunRecord) (found []Violation) {
 	changes := leaderChanges(e)
 	of := make(map[string]*sessionLife)
-	all := sessionLives(e.Ops)
+	all := sessionLives(e)
 	for _, number := range slices.Sorted(maps.Keys(all)) {
 		l := all[number]
 		of[l.path] = l
 		if e.LocalSessions && l.createdAt == 0 {
 			continue // it may still have been local, and then it expires as soon as its client moves to another server
 		}
-		if l.expiryNoticedAt > 0 && l.timeout > 0 && l.expiryNoticedAt < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt) {
-			found = append(found, violationf("session %d, last heard from at %v or later, has expired by %v, before its timeout of %v",
-				number, l.lastHeardAt, l.expiryNoticedAt, l.timeout).seenBy(l.end, l.lastHeard))
+		if l.expiryNoticedAt > 0 && l.timeout > 0 && l.expiryNoticedAt < l.aliveUntil {
+			found = append(found, violationf("session %d, last active at %v or later, has expired by %v, before its timeout of %v",
+				number, l.lastHeard.Start, l.expiryNoticedAt, l.timeout).seenBy(l.end, l.lastHeard))
 		}
 	}
 	for i := range e.Ops {
@@ -95,27 +100,34 @@ func checkSessionLifetimes(e *RunRecord) (found []Violation) {
 			found = append(found,
 				violationf("%s exists on %s at %v, but its session was last heard from at %v and should have expired by %v",
 					o.Path, o.Server, o.Start, l.endedAt, due).seenBy(o, l.end))
-		case !there && o.Start > l.createdAt && (l.closeSentAt == 0 || o.End < l.closeSentAt) && o.End < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt):
+		case !there && o.Start > l.createdAt && (l.closeSentAt == 0 || o.End < l.closeSentAt) && o.End < l.aliveUntil:
 			found = append(found,
 				violationf("%s is missing on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
-					o.Path, o.Server, o.End, l.lastHeardAt, l.timeout).seenBy(o, l.create, l.lastHeard))
+					o.Path, o.Server, o.End, l.lastHeard.Start, l.timeout).seenBy(o, l.create, l.lastHeard))
 		}
 	}
 	return found
 }
 
-// expirySlack returns how much earlier than its timeout a session may expire. A server that fails or is partitioned may
-// not have forwarded the last half tick of heartbeats to the leader. Without a fault there is no slack.
-func (e *RunRecord) expirySlack(at time.Duration) time.Duration {
-	for _, f := range e.Outages {
-		if f.Start <= at+TickTime/2 && at <= f.End {
-			return TickTime / 2
-		}
+// leaseAfter returns for how long after an answered request was sent its session cannot expire. Without a fault, that is
+// the timeout. A server that fails or is partitioned may not have forwarded the last half tick of heartbeats to the
+// leader. It also goes on answering reads that no leader hears of, but never those of an expired session.
+func (e *RunRecord) leaseAfter(o *history.Op, timeout time.Duration) time.Duration {
+	switch {
+	case !e.isNearOutage(o.Start):
+		return timeout
+	case o.IsLocalRead():
+		return 0
 	}
+	return timeout - TickTime/2
+}
+
+// isNearOutage reports whether a time is during an outage, or at most half a tick before one.
+func (e *RunRecord) isNearOutage(at time.Duration) bool {
 	if e.RecoveryErr != nil { // the last outage has no end
-		return TickTime / 2
+		return true
 	}
-	return 0
+	return slices.ContainsFunc(e.Outages, func(f Outage) bool { return f.Start <= at+TickTime/2 && at <= f.End })
 }
 
 // leaderChanges returns the sorted times at which the ensemble had no leader or a new leader.

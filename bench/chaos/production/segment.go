@@ -59,7 +59,7 @@ func (r *Run) EnsureSegment(ctx context.Context) error {
 		}
 		s.requests, err = history.Start(ctx, r.Addrs(0), history.Options{Seed: o.Seed + uint64(s.firstEvent), Sessions: o.Sessions,
 			OpInterval: o.OpInterval, Duration: stepsPerSegment * 10 * time.Second, UseTTLAndContainers: o.ChecksExpiry(),
-			LinearizableReads: o.LinearizableReads, ConnectTimeout: connectTimeout})
+			LinearizableReads: o.LinearizableReads, ConnectTimeout: connectTimeout, SyncBeforeJournalList: o.PreviousBinary != ""})
 		return err
 	})
 	if err != nil {

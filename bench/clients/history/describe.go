@@ -12,6 +12,8 @@ var actions = map[Kind]string{
 	ReadLists:        "linearizable multiRead",
 	ReadEphemeral:    "linearizable exists",
 	CreateSequential: "create sequential",
+	JournalCreate:    "create sequential",
+	JournalMulti:     "multi that creates sequential",
 	CreateEphemeral:  "create ephemeral",
 	ListAppend:       "multi that appends to",
 	FailingMulti:     "multi that must fail, on",

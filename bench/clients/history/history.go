@@ -27,6 +27,10 @@ const (
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
 
+	JournalCreate Kind = "entry"   // a pipelined sequential create in the session's journal
+	JournalMulti  Kind = "posting" // a pipelined multi with a write and such a create
+	JournalList   Kind = "audit"   // a getChildren of the journal, without a sync
+
 	AtomicGroupWrite Kind = "group"  // a multi that writes the same value to all znodes of a group, and creates two new znodes
 	FailingMulti     Kind = "doomed" // a multi like AtomicGroupWrite, but its last operation must fail
 	ReadGroupMember  Kind = "member" // a read of one znode of a group that multis update together
@@ -70,7 +74,7 @@ const (
 
 // readKinds lists the kinds of operations that change nothing, and notes lists the kinds of client-side events.
 var (
-	readKinds         = []Kind{Read, StaleRead, ReadGroupMember, ReadWholeGroup, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
+	readKinds         = []Kind{Read, StaleRead, ReadGroupMember, ReadWholeGroup, ReadLists, QuotaList, JournalList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
 	nonOperationKinds = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
 )
 
@@ -115,6 +119,11 @@ func (o *Op) IsWrite() bool { return !slices.Contains(readKinds, o.Kind) && !o.I
 
 // Succeeded reports whether the operation is an acknowledged write.
 func (o *Op) Succeeded() bool { return o.Outcome == Succeeded && o.IsWrite() }
+
+// IsLocalRead reports whether the operation is a read that a server may answer without a leader.
+func (o *Op) IsLocalRead() bool {
+	return slices.Contains(readKinds, o.Kind) && !slices.Contains(readsAfterSync, o.Kind)
+}
 
 // IsEvent reports whether the operation is a client-side event.
 func (o *Op) IsEvent() bool { return slices.Contains(nonOperationKinds, o.Kind) }

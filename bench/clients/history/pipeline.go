@@ -24,18 +24,9 @@ const (
 
 // pipeline sends a batch of requests and waits for all replies, or for the loss of the connection.
 func (w *worker) pipeline(ctx context.Context) error {
-	home := fmt.Sprintf("%s/%d", orderedRoot, w.number)
-	if !w.ready {
-		_, err := w.session.Create(ctx, home, nil, wire.OpenACL, wire.ModePersistent)
-		w.ready = err == nil || errors.Is(err, wire.NodeExists)
+	home, conn, err := w.preparePipeline(ctx)
+	if conn == nil {
 		return err
-	}
-	conn, err := w.session.Wait(ctx)
-	if err != nil {
-		return err
-	}
-	if conn != w.conn {
-		w.conn, w.conns = conn, w.conns+1
 	}
 	var outstanding sync.WaitGroup
 	for range pipelineDepth {
@@ -59,6 +50,23 @@ func (w *worker) pipeline(ctx context.Context) error {
 	}
 	outstanding.Wait()
 	return nil
+}
+
+// preparePipeline returns the session's own znode, and the connection for the next batch. There is none in a step that
+// has had to create the znode.
+func (w *worker) preparePipeline(ctx context.Context) (home string, _ *client.Conn, _ error) {
+	home = fmt.Sprintf("%s/%d", orderedRoot, w.number)
+	if !w.ready {
+		_, err := w.session.Create(ctx, home, nil, wire.OpenACL, wire.ModePersistent)
+		w.ready = err == nil || errors.Is(err, wire.NodeExists)
+		return home, nil, err
+	}
+	conn, err := w.session.Wait(ctx)
+	if err == nil && conn != w.conn {
+		w.conn = conn
+		w.conns++
+	}
+	return home, conn, err
 }
 
 // send sends an operation without waiting for the reply, and reports whether it could be sent.

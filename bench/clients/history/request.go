@@ -22,15 +22,17 @@ func (o *Op) request() wire.Request {
 		return &wire.SetData{Path: o.Path, Data: []byte(o.Value), Version: o.ExpectedVersion}
 	case Create, PipelinedCreate, QuotaCreate, CreateWatched:
 		return o.create(wire.ModePersistent)
-	case CreateSequential:
+	case CreateSequential, JournalCreate:
 		return o.create(wire.ModePersistentSequential)
+	case JournalMulti:
+		return o.journalMultiRequest()
 	case ReadWholeGroup:
 		return o.groupReadRequest()
 	case ReadLists:
 		return o.listReadRequest()
 	case ListAppend:
 		return o.listAppendRequest()
-	case QuotaList:
+	case QuotaList, JournalList:
 		return &wire.GetChildren{Path: o.Path, WithStat: true}
 	case SetACL:
 		return &wire.SetACL{Path: o.Path, ACL: NamedACLs[o.Value], Version: client.AnyVersion}
@@ -90,7 +92,7 @@ func (o *Op) recordReply(r *client.Reply) error {
 		o.recordStat(&b.Stat)
 	case *wire.NamesStatReply:
 		o.Version, o.Zxid, o.Czxid = b.Stat.Cversion, b.Stat.Pzxid, b.Stat.Czxid
-		if o.Kind == QuotaList {
+		if o.Kind == QuotaList || o.Kind == JournalList {
 			o.Result = strings.Join(b.Names, " ")
 		}
 	case *wire.MultiReply:
@@ -123,6 +125,10 @@ func (o *Op) recordMultiResults(results []wire.Result) error {
 		case *wire.DataReply:
 			o.recordStat(&b.Stat)
 			o.Result = strings.TrimPrefix(o.Result+" "+string(b.Data), " ")
+		case *wire.PathReply:
+			if o.Kind == JournalMulti {
+				o.Result = b.Path
+			}
 		}
 	}
 	return nil
@@ -130,6 +136,13 @@ func (o *Op) recordMultiResults(results []wire.Result) error {
 
 // readsAfterSync lists the kinds of reads before which a worker sends a sync.
 var readsAfterSync = []Kind{Read, ReadLists, ReadEphemeral}
+
+func (c *Workload) syncsBefore(read Kind) bool {
+	if read == JournalList {
+		return c.syncsJournal
+	}
+	return !c.noSync && slices.Contains(readsAfterSync, read)
+}
 
 // call sends an operation's request and waits for the reply. The connection's reader goroutine records the operation, so
 // the history has a session's replies and events in arrival order.
@@ -140,7 +153,7 @@ func (w *worker) call(ctx context.Context, o Op) (Op, error) {
 		o.Server = conn.Server()
 	}
 	o.Start = time.Since(w.StartTime)
-	if err == nil && !w.noSync && slices.Contains(readsAfterSync, o.Kind) {
+	if err == nil && w.syncsBefore(o.Kind) {
 		err = w.session.Sync(ctx, Root)
 	}
 	if err == nil {

@@ -48,6 +48,7 @@ var workerRoles = []workerRole{
 	{3, shortTimeout, 5, (*worker).runForLeader},
 	{3, SessionTimeout, 5, (*worker).watch},
 	{3, SessionTimeout, 20, (*worker).transact},
+	{4, SessionTimeout, 20, (*worker).keepJournal},
 }
 
 // A worker's step function returns one of these errors to end the worker's session.
@@ -65,6 +66,7 @@ type Workload struct {
 	retryPause        time.Duration
 	connectTimeout    time.Duration
 	noSync            bool // reads are sent without a sync: see Options.LinearizableReads
+	syncsJournal      bool // see Options.SyncBeforeJournalList
 	numPeriods        int  // number of time periods in the run; each period uses its own register and list znodes
 	History           History
 	lastSessionNumber atomic.Int64 // number of the most recently opened session
@@ -88,6 +90,9 @@ type Options struct {
 	// LinearizableReads says that the servers guarantee linearizable reads. The workload then sends no sync before its
 	// reads, but they are checked as if it did.
 	LinearizableReads bool
+	// SyncBeforeJournalList is for servers that resume a session without waiting for its writes in flight: Apache
+	// ZooKeeper, and Troupe before 0.12.
+	SyncBeforeJournalList bool
 	// ConnectTimeout replaces connectTimeout, if a connection needs several handshakes, or the machine is busy.
 	ConnectTimeout time.Duration
 	// RetryPause replaces retryPause, if the sessions must spare the CPUs during a long outage.
@@ -96,7 +101,7 @@ type Options struct {
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
-	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads,
+	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads, syncsJournal: o.SyncBeforeJournalList,
 		connectTimeout: cmp.Or(o.ConnectTimeout, connectTimeout), retryPause: cmp.Or(o.RetryPause, retryPause),
 		numPeriods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
@@ -188,6 +193,8 @@ type worker struct {
 	valuesGenerated int      // number of unique values that newText has returned
 	ownPaths        []string // paths that the worker has created and will delete, the oldest first
 
+	socket atomic.Pointer[lingeringSocket] // the latest that the worker has opened
+
 	// State of the current session.
 	session         *client.Session
 	number          int
@@ -215,7 +222,7 @@ func (w *worker) runSession(ctx context.Context) error {
 	w.number, w.knownVersions, w.fired = int(w.lastSessionNumber.Add(1)), make(map[string]int32), make(chan struct{}, 1)
 	w.conn, w.conns, w.sent, w.ready, w.lastTTLCreate, w.lastContainerOp = nil, 0, 0, false, Op{}, Op{}
 	options := client.Options{Servers: w.servers(), SessionTimeout: w.workerRole.timeout, ConnectTimeout: w.connectTimeout,
-		RetryPause: w.retryPause, OnEvent: w.event}
+		RetryPause: w.retryPause, OnEvent: w.event, Dial: w.dial}
 	session, err := client.Open(options, func(s client.State) {
 		if s == client.Connecting {
 			w.recordEvent(Op{Kind: ConnectionLost})
