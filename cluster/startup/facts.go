@@ -84,6 +84,10 @@ func (l *Log) hasAppliedCutover() bool {
 	return false
 }
 
+// isRestored reports whether the data come from a backup or a recovery, and have had no leader since. A copy of a running
+// ZooKeeper's tree is never unverified.
+func (l *Log) isRestored() bool { return l.Imported && l.Unverified }
+
 // LacksCopiedData reports whether trustCopiedData would make the server serve an empty tree.
 func (f *Facts) LacksCopiedData() bool {
 	return f.Config.TrustCopiedData && !f.Config.Follows && f.Directory == Directory{}

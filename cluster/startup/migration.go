@@ -29,6 +29,8 @@ func checkCopy(f Facts) Plan {
 	last := log.Position.LastZxid
 	var steps []Step
 	switch {
+	case log.isRestored(): // a restore closes the cutover's session too, but its tree is the operator's choice
+		steps = recordCutover(&f.Migration, 0)
 	case log.Imported && !log.hasAppliedCutover(): // as far as this server knows, the old ensemble is still active
 		return joinWithData(f)
 	case log.Imported: // the server stopped after the cutover, before a new leader had synchronized it

@@ -101,6 +101,8 @@ func TestBegin_PlansEachKindOfStart(t *testing.T) {
 			want: "LoadMigration FindImportedFiles OpenData{true} InspectDirectory " + member},
 		{name: "restored backup", facts: Facts{Directory: hasData, Log: Log{Imported: true, Unverified: true}},
 			want: "LoadMigration FindImportedFiles OpenData{true} InspectDirectory " + member},
+		{name: "restored backup with follow", facts: Facts{Config: follows, Directory: hasData, Log: Log{Imported: true, Unverified: true}, HasSnapshot: true},
+			offers: []apache.SyncOffer{snap}, want: open + "ReportCutover{0x0} WarnFollowObsolete{false} " + member},
 		{name: "follow removed just after the cutover", facts: Facts{Directory: hasData, Log: copyDuringFirstSync()},
 			want: "LoadMigration FindImportedFiles OpenData{true} InspectDirectory " + member},
 		{name: "trustEmptyServers with an intact log", facts: Facts{Config: Config{TrustEmptyServers: true}, Log: Log{Intact: true}},

@@ -2,6 +2,7 @@ package retire
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -34,11 +35,21 @@ func HasTakenOver(c *config.Config) bool {
 		return true
 	case !own.HasData:
 		return false
-	case len(c.Follow) > 0: // data that are no copy of ZooKeeper's come from the new leader
-		return own.ImportedZxid == 0
+	case len(c.Follow) > 0: // data that are no copy of ZooKeeper's come from the new leader, or from a restore
+		return own.ImportedZxid == 0 || isRestored(c)
 	}
 	// A member that has received its leader's snapshot, or was restored since, may have no import of its own.
 	return own.ImportedZxid != 0 && !isRestored(c) || inplace.IsPrepared(c.File) || slices.ContainsFunc(ownDirs(c), hasOldData)
+}
+
+// CheckMayRestore returns an error if a server may still be replicating ZooKeeper. With restored data, it would begin an
+// ensemble of its own beside the old one, and the other new servers would take that for the cutover.
+func CheckMayRestore(c *config.Config) error {
+	if len(c.Follow) == 0 || HasTakenOver(c) {
+		return nil
+	}
+	return errors.New("'follow' is set, and this server's files show no cutover, so its data cannot be replaced by a backup. " +
+		"If the migration is over, remove 'follow' from zoo.cfg. Otherwise ZooKeeper has the current data: restore those, or a subtree with --path")
 }
 
 // isRestored reports whether a server's data come from a backup or a recovery, which are stored as an import too.

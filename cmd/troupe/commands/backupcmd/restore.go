@@ -17,6 +17,7 @@ import (
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/retire"
 )
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
@@ -174,8 +175,14 @@ func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarg
 		return err
 	}
 	warnOfRestored(errs, done)
+	*point = describeRestorePoint(cfg, done)
+	if cfg != nil {
+		if err := retire.CheckMayRestore(cfg); err != nil { // the backup itself is good
+			point.Warnings = append(point.Warnings, err.Error())
+			fmt.Fprintln(errs, "warning:", err)
+		}
+	}
 	if asJSON {
-		*point = describeRestorePoint(cfg, done)
 		return nil
 	}
 	printDryRun(out, done)
@@ -231,6 +238,9 @@ func printRestoredPoint(out io.Writer, done *backup.RestoreResult) {
 }
 
 func restore(cfg *config.Config, path string, from *backup.Store, at backup.RecoveryTarget, replace bool, point *restorePointJSON, out, errs io.Writer) (err error) {
+	if err := retire.CheckMayRestore(cfg); err != nil {
+		return fmt.Errorf("%w. Nothing was changed", err)
+	}
 	if err := datadir.Create(cfg); err != nil {
 		return err
 	}
