@@ -19,6 +19,7 @@ type Server struct {
 	Znodes      atomic.Int64 // number of znodes after the last applied record
 	LastRepair  atomic.Int64 // time of the last automatic repair, in Unix seconds; 0 for none
 	Warnings    Warnings
+	Leftovers   Leftovers
 
 	Leader          atomic.Int64 // id of the leader, -1 without one
 	LastLeader      atomic.Int64 // id of the last leader that this server has followed or been, -1 before the first

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // During a live migration, each server follows the leader of an Apache ZooKeeper ensemble by itself. The servers have no
@@ -42,5 +43,25 @@ func (r *Report) SetMigrationState(id wire.ServerID, state State) {
 		r.Problems = append(r.Problems, fmt.Sprintf("server %d is down, or does not follow the Apache ZooKeeper ensemble", id))
 	case r.Members[i].Voter:
 		r.HealthyVoters++
+	}
+}
+
+// UnretiredOn begins the warning about a machine on which ZooKeeper could start again.
+func UnretiredOn(id wire.ServerID) string {
+	return fmt.Sprintf("ZooKeeper is not retired on the machine of server %d", id)
+}
+
+// AddLeftovers warns about the other members whose machines are still tied to ZooKeeper.
+func (r *Report) AddLeftovers(of func(wire.ServerID) peermsg.Leftovers) {
+	for _, m := range r.Members {
+		left := of(m.ID)
+		if left.IsUnretired {
+			r.Warnings = append(r.Warnings, UnretiredOn(m.ID)+", and could serve an old or empty tree after the next boot: "+
+				"run 'troupe takeover --finish' there")
+		}
+		if left.NeedsPackage {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d needs files that an update, a removal or a purge of ZooKeeper's package can take away: "+
+				"'troupe check' on its machine names them, and says how to move them", m.ID))
+		}
 	}
 }

@@ -16,6 +16,7 @@
 //	tracer                            the merged request traces of 'troupe trace'
 //	inplace, jvm                      the migration on ZooKeeper's own machines, and its running server
 //	retire                            the end of a migration, after which ZooKeeper cannot return
+//	zkpackage                         the paths that a server needs, but ZooKeeper's package controls
 //	localensemble, testserver         a local ensemble, and a server for tests
 //	members                           membership changes
 //	disaster                          the recovery of an ensemble from the disks that are left

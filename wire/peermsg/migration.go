@@ -38,6 +38,14 @@ type InPlaceProgress struct {
 	OldServerMode string `json:"OldServerMode,omitempty"`
 }
 
+// Leftovers says what still ties a server's machine to the Apache ZooKeeper that it has replaced.
+type Leftovers struct {
+	// IsUnretired says that ZooKeeper could start again.
+	IsUnretired bool `json:"Unretired,omitempty"`
+	// NeedsPackage says that ZooKeeper's package controls a path that the server needs.
+	NeedsPackage bool `json:"NeedsPackage,omitempty"`
+}
+
 // MigrationPhase is a step of a live migration. The values are part of the wire format.
 type MigrationPhase string
 

@@ -55,6 +55,9 @@ type NodeInfo struct {
 	// TrustsEmptyServers is set in the response to a query if the callee's configuration has that key.
 	TrustsEmptyServers bool `json:"TrustsEmptyServers,omitempty"`
 
+	// Leftovers is set in the response to a query. Releases up to 0.11.0 do not send it.
+	Leftovers Leftovers `json:"Leftovers,omitzero"`
+
 	// Observers is set in a leader's response to an observer's query, since observers have no links to each other.
 	Observers map[wire.ServerID]ServerDetails `json:"Observers,omitempty"`
 

@@ -41,6 +41,9 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	} else if f.Config.TrustEmpty {
 		r.AddTrustingServers([]wire.ServerID{v.Self})
 	}
+	_, leftovers := f.State.Leftovers.Own()
+	r.Warnings = append(r.Warnings, leftovers...)
+	r.AddLeftovers(f.State.Leftovers.Peer)
 	if full := memory.UsedPercent(); full >= memory.WarnPercent {
 		r.Warnings = append(r.Warnings, reason.MemoryPressure.Format(full))
 	}

@@ -74,6 +74,7 @@ func (p *lineageProber) Query(ctx context.Context, q node.QueryMember) *peermsg.
 		return nil
 	}
 	p.trust.notePeer(q.Member, answer.TrustsEmptyServers)
+	p.o.State.Leftovers.SetPeer(q.Member, answer.Leftovers)
 	if answer.SplitBrainInfo.Leading {
 		p.links.learnObserverDetails(answer.Observers)
 	}
@@ -109,6 +110,7 @@ func (p *lineageProber) OnProbe(f func(peerrpc.Caller) peermsg.SplitBrainInfo) {
 			answer.SplitBrainInfo = &own
 			answer.DialFailure = p.o.Network.DialFailure(q.Info.SplitBrainInfo.Server)
 			answer.TrustsEmptyServers = p.trust.trustIsSet.Load()
+			answer.Leftovers, _ = p.o.State.Leftovers.Own()
 			if own.Leading {
 				answer.Observers = p.links.observerDetails(q.Info.ProcessID)
 			}

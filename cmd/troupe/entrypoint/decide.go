@@ -4,12 +4,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/zkscript"
 )
 
 // entrypointScripts are the names of the entry point in the official image and in Bitnami's.
-var entrypointScripts = []string{entrypointName, "entrypoint.sh", "run.sh"}
+var entrypointScripts = []string{container.EntrypointName, "entrypoint.sh", "run.sh"}
 
 // imageScripts are the image's other scripts, besides ZooKeeper's.
 var imageScripts = map[string]program{

@@ -24,7 +24,7 @@ type host struct {
 
 func currentHost(commands Commands) host {
 	return host{
-		inImage:              inImage(),
+		inImage:              container.InImage(),
 		exists:               exists,
 		isUsersScript:        isUsersScript,
 		configInUse:          container.ConfigInUse,
@@ -42,24 +42,9 @@ func exists(path string) bool {
 // isUsersScript reports whether a program only has the name of one of the image's scripts, as /scripts/run.sh does.
 func isUsersScript(name string) bool {
 	path, err := exec.LookPath(name)
-	if err != nil || isThisBinary(path) {
+	if err != nil || container.IsThisBinary(path) {
 		return false
 	}
 	start, err := properties.ReadFilePrefix(path, 64)
 	return err == nil && !bytes.Contains(start, []byte(asScriptFlag))
-}
-
-func isThisBinary(path string) bool {
-	file, err := os.Stat(path)
-	if err != nil {
-		return false
-	}
-	self, err := os.Stat("/proc/self/exe")
-	return err == nil && os.SameFile(file, self)
-}
-
-// inImage reports whether this binary is the entrypoint of the container in which it runs, or would be if the user had
-// not mounted a script in its place. The first path exists only in the image.
-func inImage() bool {
-	return isThisBinary("/usr/lib/troupe/entrypoint") || isThisBinary("/"+entrypointName)
 }

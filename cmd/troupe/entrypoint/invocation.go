@@ -9,9 +9,6 @@ import (
 	"troupe/cmd/troupe/zkscript"
 )
 
-// entrypointName is the name under which a container image invokes the binary.
-const entrypointName = "docker-entrypoint.sh"
-
 // asScriptFlag precedes the name of the script as which the binary runs. The image's scripts are files that begin with
 // "#!/usr/bin/troupe --as-script": a file that is mounted over a link would replace the binary.
 const asScriptFlag = "--as-script"

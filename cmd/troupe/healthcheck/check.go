@@ -118,6 +118,9 @@ func reportOfTroupe(ctx context.Context, t *target.Target) (wire.ServerID, healt
 		return wire.Nobody, health.Report{}, err
 	}
 	self, r, err := Report(ctx, t)
+	if err == nil {
+		retire.CompleteReport(ctx, t.Config, &r)
+	}
 	if err != nil || r.Status == health.Healthy {
 		return self, r, err
 	}

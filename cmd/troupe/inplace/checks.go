@@ -25,6 +25,7 @@ import (
 	"troupe/cmd/troupe/jvm"
 	"troupe/cmd/troupe/ports"
 	"troupe/cmd/troupe/serviceuser"
+	"troupe/cmd/troupe/zkpackage"
 	"troupe/persistence"
 )
 
@@ -42,6 +43,7 @@ func (p *plan) check(ctx context.Context) error {
 		return refusal("this machine is not ready", problems)
 	}
 	p.warnOfDependentServices(ctx)
+	p.warnings = append(p.warnings, zkpackage.Installed().Warnings(p.config)...)
 	return nil
 }
 
@@ -102,7 +104,8 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 		p.warnf("cannot tell whether %s is on the volume of ZooKeeper's data: %v", c.DataDir, err)
 	}
 	if logDir := old.value("dataLogDir"); logDir != "" && !jvm.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
-		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, set dataLogDir in %s, and prepare again", c.DataDir, c.File)
+		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: "+
+			"for another disk, set dataLogDir in %s to a new directory outside ZooKeeper's, and prepare again", c.DataDir, c.File)
 	}
 	return problems
 }

@@ -111,10 +111,11 @@ func TestDefaultLines_AllowTheWordsOfTheRunningRelease(t *testing.T) {
 }
 
 func TestVolumeLeft_NamesOnlyAVolumeThatTheDataLeave(t *testing.T) {
-	mounts := []proc.Mount{{Point: "/data/zk"}, {Point: "/"}, {Point: "/data"}}
+	mounts := []proc.Mount{{Point: "/data/zk", Device: "8:3"}, {Point: "/", Device: "8:1"}, {Point: "/data", Device: "8:2"}, {Point: "/bound", Device: "8:3"}}
 	for _, c := range []struct{ from, to, want string }{
 		{from: "/data/zk/version-2", to: "/data/zk-troupe", want: "/data/zk"},
 		{from: "/data/zk/version-2", to: "/data/zk/new"},
+		{from: "/data/zk/version-2", to: "/bound"},
 		{from: "/data/other/version-2", to: "/var/lib/troupe", want: "/data"},
 		{from: "/data/other/version-2", to: "/data/other-troupe"},
 		{from: "/var/lib/zookeeper/version-2", to: "/data/troupe"},

@@ -51,7 +51,7 @@ func (p *plan) warnOfDependentServices(ctx context.Context) {
 		return
 	}
 	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(string(text)))) {
-		if strings.HasSuffix(name, ".service") {
+		if strings.HasSuffix(name, ".service") || strings.HasSuffix(name, ".target") {
 			p.warnf("systemd restarts and stops %s together with ZooKeeper: first remove %s from that unit, with 'systemctl edit --full %[1]s'", name, unit)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -14,6 +15,7 @@ import (
 	"troupe/cmd/troupe/inplace"
 	"troupe/cmd/troupe/jvm"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/zkpackage"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -109,6 +111,11 @@ func (p *plan) checkNoLaterWrites() error {
 
 // apply removes follow= last, because the server watches the old ensemble while it has that line.
 func (p *plan) apply(ctx context.Context, out io.Writer) error {
+	for _, name := range p.record.Units {
+		if err := addDropIn(name, p.config.File); err != nil {
+			return err
+		}
+	}
 	for _, u := range p.units {
 		if err := u.stopAndMask(ctx, out); err != nil {
 			return err
@@ -140,6 +147,7 @@ func (p *plan) print(out io.Writer) {
 	if len(p.config.Follow) > 0 {
 		fmt.Fprintln(out, "follow= would be removed.")
 	}
+	printDependencies(p.config, out)
 	fmt.Fprintln(out, "This server has taken over. Nothing has changed.")
 }
 
@@ -160,7 +168,33 @@ func (p *plan) printOutcome(ctx context.Context, out io.Writer) {
 	} else if !isEnabled(ctx, name) {
 		fmt.Fprintf(out, "Warning: Troupe does not start at boot: run 'systemctl enable %s'.\n", name)
 	}
+	printDependencies(p.config, out)
 	fmt.Fprintf(out, "Finished on this machine. 'troupe takeover%s --unfinish' reverses this.\n", output.ConfigArgument(path))
+}
+
+func printDependencies(c *config.Config, out io.Writer) {
+	for _, warning := range zkpackage.Installed().Warnings(c) {
+		fmt.Fprintf(out, "Warning: %s.\n", output.EscapeForTerminal(warning))
+	}
+}
+
+// PrintState says what is left to do on a machine whose server has taken over, and reports whether Finish is complete there.
+func PrintState(ctx context.Context, c *config.Config, out io.Writer) (isComplete bool) {
+	printDependencies(c, out)
+	if !IsFinished(c) {
+		return false
+	}
+	if warning := Unretired(ctx, c); warning != "" {
+		fmt.Fprintf(out, "Warning: %s.\n", output.EscapeForTerminal(warning))
+		return false
+	}
+	content, _ := os.ReadFile(c.File) // there may be no file
+	if _, found := findFollow(string(content)); found {
+		fmt.Fprintf(out, "Warning: %s still has a follow= line: repeat --finish.\n", c.File)
+		return false
+	}
+	fmt.Fprintln(out, "This machine is finished.")
+	return true
 }
 
 func isEnabled(ctx context.Context, name string) bool {
@@ -171,7 +205,7 @@ func isEnabled(ctx context.Context, name string) bool {
 // Unfinish reverts Finish. It starts and stops no server.
 func Unfinish(ctx context.Context, c *config.Config, out io.Writer) error {
 	r, err := loadRecord(c.File)
-	dirs := withDirs(ownDirs(c), r.Dirs...)
+	dirs := withDirs(ownDirs(c), r.oldDirs(c)...)
 	for _, dir := range dirs {
 		err = errors.Join(err, checkCanEnableData(dir))
 	}
@@ -209,6 +243,9 @@ func (r record) revert(ctx context.Context, configPath string, dirs []string, ou
 		}
 	}
 	for _, name := range r.Units {
+		if err := removeDropIn(name); err != nil {
+			return err
+		}
 		if err := unmask(ctx, name, out); err != nil {
 			return err
 		}

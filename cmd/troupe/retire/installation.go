@@ -56,6 +56,10 @@ func readInstallation(configPath, workingDir string) (installation, error) {
 	return in, nil
 }
 
+func (in installation) absoluteDirs() []string {
+	return slices.DeleteFunc(slices.Clone(in.dirs), func(dir string) bool { return !filepath.IsAbs(dir) })
+}
+
 // isReplacedBy reports whether a Troupe server has this ZooKeeper's data. preparedFrom is the zoo.cfg that was given to
 // 'troupe takeover --prepare', or "". Any other ZooKeeper on the machine is a bystander.
 func (in installation) isReplacedBy(c *config.Config, preparedFrom string) bool {

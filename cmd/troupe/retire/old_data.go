@@ -22,10 +22,12 @@ import (
 
 const (
 	versionDir      = "version-2"
+	packagedDataDir = "/var/lib/zookeeper"
 	placeholderMode = 0o444
 	placeholderText = `Troupe has taken over from this Apache ZooKeeper, whose data are stale. This file keeps ZooKeeper from starting.
 The data are kept in version-2.retired. 'troupe takeover --unfinish' puts them back: see 'troupe help migration'.
-If Troupe has been uninstalled, remove this file, rename version-2.retired to version-2, and unmask ZooKeeper's service.
+If Troupe has been uninstalled, remove this file, rename version-2.retired to version-2, unmask ZooKeeper's service,
+and remove its drop-in retired-by-troupe.conf.
 `
 )
 
@@ -34,7 +36,18 @@ func ownDirs(c *config.Config) []string { return withDirs(nil, c.DataDir, c.Data
 
 // oldDirs returns the directories that ZooKeeper is known to have used.
 func (r record) oldDirs(c *config.Config) []string {
-	return withDirs(slices.DeleteFunc(ownDirs(c), func(dir string) bool { return !hasOldData(dir) }), r.Dirs...)
+	dirs := withDirs(slices.DeleteFunc(ownDirs(c), func(dir string) bool { return !hasOldData(dir) }), r.Dirs...)
+	if !slices.Contains(r.Units, packagedUnit) {
+		return dirs
+	}
+	// The record lacks a directory that was Troupe's too, and that the server has left since.
+	in, _ := readInstallation(packagedConfig, "") // a removal of the package takes the file away
+	for _, dir := range append(in.absoluteDirs(), packagedDataDir) {
+		if isDisabled(dir) || exists(filepath.Join(dir, versionDir+asideSuffix)) {
+			dirs = withDirs(dirs, dir)
+		}
+	}
+	return dirs
 }
 
 // withDirs adds directories to a list, except for those that it has under any name.

@@ -14,6 +14,7 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/inplace"
 	"troupe/cmd/troupe/jvm"
+	"troupe/cmd/troupe/ports"
 )
 
 // plan has what Finish will do.
@@ -61,7 +62,7 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 	if err := p.addPrepared(ctx); err != nil {
 		return nil, err
 	}
-	if err := p.checkUnits(); err != nil {
+	if err := p.checkUnits(units); err != nil {
 		return nil, err
 	}
 	return p, p.completeRecord()
@@ -73,12 +74,15 @@ func (p *plan) addRunning(running []jvm.Server, units []unit) error {
 	for _, s := range running {
 		in, _ := readInstallation(s.ConfigPath, s.WorkingDir) // without its settings, only its path can match
 		isRecorded := slices.ContainsFunc(in.dirs, func(dir string) bool { return hasDir(p.record.Dirs, dir) })
-		if !isRecorded && !in.isReplacedBy(p.config, p.prepared.Config) {
-			continue
-		}
 		i := slices.IndexFunc(units, func(u unit) bool {
 			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper() != "")
 		})
+		// After a migration with a copy of its data, a unit may keep restarting a ZooKeeper that finds its port taken.
+		awaitsPort := i >= 0 && in.competesWith(p.config) &&
+			!slices.ContainsFunc(in.clientPorts, func(b config.Binding) bool { return ports.IsListening(s.PID, b.Port) })
+		if !isRecorded && !awaitsPort && !in.isReplacedBy(p.config, p.prepared.Config) {
+			continue
+		}
 		switch {
 		case i >= 0:
 			p.processes = append(p.processes, s)
@@ -95,7 +99,11 @@ const stopByHand = "stop ZooKeeper, make sure that nothing starts it again, and 
 
 // addStopped adds a unit that runs no ZooKeeper now, if it is known or would start the one that the server has replaced.
 func (p *plan) addStopped(u unit, isKnown bool) {
-	in, err := readInstallation(u.zooKeeperConfig(), u["WorkingDirectory"])
+	path := u.zooKeeperConfig()
+	if u.name() == packagedUnit && isMasked(packagedUnit) { // systemd shows no command of a masked unit
+		path = packagedConfig
+	}
+	in, err := readInstallation(path, u["WorkingDirectory"])
 	switch {
 	case err == nil && (in.isReplacedBy(p.config, p.prepared.Config) || in.competesWith(p.config)):
 		p.units = append(p.units, u)
@@ -106,7 +114,7 @@ func (p *plan) addStopped(u unit, isKnown bool) {
 }
 
 func (p *plan) addDirs(in installation) {
-	p.dirs = withDirs(p.dirs, slices.DeleteFunc(slices.Clone(in.dirs), func(dir string) bool { return !filepath.IsAbs(dir) })...)
+	p.dirs = withDirs(p.dirs, in.absoluteDirs()...)
 }
 
 // addPrepared adds the directories of the ZooKeeper that the machine was prepared from.
@@ -130,16 +138,16 @@ func (p *plan) addPrepared(ctx context.Context) error {
 }
 
 // checkUnits returns an error if masking a unit would fail, or would take another service down.
-func (p *plan) checkUnits() error {
+func (p *plan) checkUnits(all []unit) error {
 	for _, u := range p.units {
-		others := slices.DeleteFunc(u.dependents(), func(name string) bool {
+		others := slices.DeleteFunc(u.dependents(all), func(name string) bool {
 			return slices.ContainsFunc(p.units, func(u unit) bool { return u.name() == name })
 		})
 		switch {
 		case os.Geteuid() != 0:
 			return fmt.Errorf("only root can mask %s: run this command as root", u.name())
 		case len(others) > 0 && !isMasked(u.name()):
-			return fmt.Errorf("systemd would stop %s together with ZooKeeper, and could not start it again: first remove %s from that unit, "+
+			return fmt.Errorf("systemd would stop %s together with ZooKeeper, or could not start it again: first remove %s from that unit, "+
 				"with 'systemctl edit --full %s'", strings.Join(others, " and "), u.name(), others[0])
 		}
 	}

@@ -75,6 +75,25 @@ func TestOldData_IsFoundAfterARestoreHasMovedItAway(t *testing.T) {
 	}
 }
 
+func TestFindUnretired_NamesOnlyFilesOfAReplacedZooKeeper(t *testing.T) {
+	const imported = "version-2.is-old.txt"
+	for name, c := range map[string]struct {
+		state files
+		want  int
+	}{
+		"imported":            {state: files{imported: "", "version-2/log.1": ""}, want: 1},
+		"never imported":      {state: files{"version-2/log.1": ""}},
+		"an export":           {state: files{imported: "", "version-2/snapshot.1": ""}},
+		"retired":             {state: files{imported: "", "version-2": placeholderText, "version-2.retired/log.1": ""}},
+		"a directory again":   {state: files{"version-2/": "", "version-2.retired/log.1": ""}, want: 1},
+		"deleted after a use": {state: files{imported: ""}},
+	} {
+		if got := findUnretired(&config.Config{DataDir: c.state.writeTo(t, t.TempDir())}, 0, func() bool { return true }); len(got) != c.want {
+			t.Errorf("%s: got %q, want %d causes", name, got, c.want)
+		}
+	}
+}
+
 func TestUnfinish_PromisesTheOldTreeOnlyIfItsFilesAreBack(t *testing.T) {
 	for want, state := range map[string]files{
 		"with the tree of the migration": {"version-2": placeholderText, "version-2.retired/log.1": "old"},
@@ -141,6 +160,14 @@ func TestUnit_NamesTheConfigOnlyIfItStartsZooKeeper(t *testing.T) {
 		if got, want := parseUnits(strings.ReplaceAll(shown, "DIR/", dir+"/"))[0].zooKeeperConfig(), strings.ReplaceAll(c.want, "DIR/", dir+"/"); got != want {
 			t.Errorf("%s: got %q, want %q", c.command, got, want)
 		}
+	}
+}
+
+func TestUnit_HasTargetsAndStoppedServicesAsDependents(t *testing.T) {
+	all := parseUnits("Id=zk.service\nNames=zk.service alias.service\nRequiredBy=stack.target zk.socket\n\n" +
+		"Id=kafka.service\nRequires=sysinit.target alias.service\n\nId=other.service\nRequires=other-zk.service\n")
+	if got, want := all[0].dependents(all), []string{"kafka.service", "stack.target"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -21,10 +21,19 @@ const adminUnitDir = "/etc/systemd/system"
 // unitName matches the name of a service, but not that of a template.
 var unitName = regexp.MustCompile(`^[\w:.@\\-]*[\w:.\\-]\.service$`)
 
-// unit has the properties of a systemd service, as 'systemctl show' prints them.
+// isServiceOrTarget is like unitName. A target passes a stop on to the services that require it.
+func isServiceOrTarget(name string) bool {
+	if base, isTarget := strings.CutSuffix(name, ".target"); isTarget {
+		name = base + ".service"
+	}
+	return unitName.MatchString(name)
+}
+
+// unit has the properties of a systemd service or target, as 'systemctl show' prints them.
 type unit map[string]string
 
-const unitProperties = "Id,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
+const unitProperties = "Id,Names,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory," +
+	"RequiredBy,RequisiteOf,BoundBy,ConsistsOf,Requires,Requisite,BindsTo"
 
 func (u unit) name() string { return u["Id"] }
 
@@ -41,20 +50,20 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 	return string(text), nil
 }
 
-// listUnits returns all services of this machine, and those of the given names even if they do not exist.
+// listUnits returns all services and targets of this machine, and those of the given names even if they do not exist.
 func listUnits(ctx context.Context, names []string) ([]unit, error) {
 	if !hasSystemd() {
 		return nil, nil
 	}
 	names = slices.Clone(names)
 	for _, list := range []string{"list-unit-files", "list-units"} { // only the first has stopped services, and the second instances
-		text, err := systemctl(ctx, list, "--type=service", "--all", "--plain", "--full", "--no-legend")
+		text, err := systemctl(ctx, list, "--type=service,target", "--all", "--plain", "--full", "--no-legend")
 		if err != nil {
 			return nil, err
 		}
 		names = append(names, strings.Fields(text)...)
 	}
-	names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return !unitName.MatchString(name) })
+	names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return !isServiceOrTarget(name) })
 	text, err := systemctl(ctx, append([]string{"show", "--property=" + unitProperties, "--"}, names...)...)
 	return parseUnits(text), err
 }
@@ -92,10 +101,25 @@ func (u unit) isIn(groups string) bool {
 	return false
 }
 
-// dependents returns the services that stop with the unit, and cannot start while it is masked.
-func (u unit) dependents() []string {
-	all := strings.Fields(u["RequiredBy"] + " " + u["RequisiteOf"] + " " + u["BoundBy"] + " " + u["ConsistsOf"])
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(all))), func(name string) bool { return !unitName.MatchString(name) })
+// dependents returns the services and targets that stop with the unit, or cannot start while it is masked. The unit's own
+// properties lack those that systemd has not loaded, because they are stopped.
+func (u unit) dependents(all []unit) []string {
+	found := u.lists("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf")
+	isOwnName := func(name string) bool { return slices.Contains(u.lists("Id", "Names"), name) }
+	for _, other := range all {
+		if slices.ContainsFunc(other.lists("Requires", "Requisite", "BindsTo"), isOwnName) {
+			found = append(found, other.name())
+		}
+	}
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(found))), func(name string) bool { return !isServiceOrTarget(name) })
+}
+
+// lists returns the elements of some properties.
+func (u unit) lists(properties ...string) (all []string) {
+	for _, property := range properties {
+		all = append(all, strings.Fields(u[property])...)
+	}
+	return all
 }
 
 // commandWords returns the words of the unit's ExecStart, with its variables expanded.

@@ -11,8 +11,10 @@ import (
 	"troupe/wire"
 )
 
-// warnOfOldServers keeps a warning in the status and the health while ZooKeeper still answers after the cutover.
-func warnOfOldServers(ctx context.Context, cfg *config.Config, info *monitor.ServerInfo) {
+// watchZooKeeper keeps warnings in the status and the health while a replaced ZooKeeper still answers, could start again, or
+// has a package that controls this server's files.
+func watchZooKeeper(ctx context.Context, cfg *config.Config, info *monitor.ServerInfo) {
 	hasOwnLeader := func() bool { return info.HasQuorum() && info.Health(nil).LeaderID != wire.Nobody }
-	retire.WatchOldServers(ctx, cfg, hasOwnLeader, func(warning health.Reason) { info.State.Warnings.Set(state.MigrationKey, warning) })
+	go retire.WatchLeftovers(ctx, cfg, hasOwnLeader, &info.State.Leftovers)
+	go retire.WatchOldServers(ctx, cfg, hasOwnLeader, func(warning health.Reason) { info.State.Warnings.Set(state.MigrationKey, warning) })
 }

@@ -179,7 +179,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
 	go p.feedWatchdog(alive, s)
-	go warnOfOldServers(ctx, cfg, facts)
+	watchZooKeeper(ctx, cfg, facts)
 	go avoidLeadership(ctx, facts, s, p.events, log)
 	if !p.reportState(ctx, cfg, s, status, started, &serves) {
 		return s.Err()

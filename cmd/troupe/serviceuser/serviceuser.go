@@ -14,6 +14,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/cmd/troupe/daemon"
 )
 
 // The Debian package's service runs packageConfig as packageUser.
@@ -29,8 +30,8 @@ type User struct {
 	groups []int // the first is the primary group
 }
 
-// Of returns the user of a configuration's server: that of the running process, or else the owner of dataDir, or else the
-// package's user. It returns nil unless this process is root's, and that user is another.
+// Of returns the user of a configuration's server: that of the running process, or else of the package's unit, or else the
+// owner of dataDir, or else the package's user. It returns nil unless this process is root's, and that user is another.
 func Of(cfg *config.Config) *User {
 	if os.Geteuid() != 0 {
 		return nil
@@ -38,6 +39,8 @@ func Of(cfg *config.Config) *User {
 	uid, groups := 0, []int(nil)
 	if pid, running, err := datadir.LockHolder(cfg.DataDir); err == nil && running {
 		uid, groups = processIDs(pid)
+	} else if service, found := daemon.PackageService(cfg.File); found {
+		uid, groups = idsOf(service)
 	} else {
 		uid, groups = ownerOf(cfg)
 	}
@@ -63,6 +66,25 @@ func (u *User) IDs() (uid, gid int) {
 		return u.uid, -1
 	}
 	return u.uid, u.groups[0]
+}
+
+// idsOf returns the user and the groups of a unit. A name that does not exist gives no id.
+func idsOf(service daemon.Service) (uid int, groups []int) {
+	id := service.User
+	if account, err := user.Lookup(id); err == nil {
+		id = account.Uid
+		service.Groups = append([]string{account.Gid}, service.Groups...)
+	}
+	uid, _ = strconv.Atoi(id) // 0 if it is no number
+	for _, id := range service.Groups {
+		if group, err := user.LookupGroup(id); err == nil {
+			id = group.Gid
+		}
+		if gid, err := strconv.Atoi(id); err == nil {
+			groups = append(groups, gid)
+		}
+	}
+	return uid, groups
 }
 
 // ownerOf returns the user who would run a server that is stopped, or 0.

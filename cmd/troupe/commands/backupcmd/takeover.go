@@ -58,7 +58,8 @@ and starts another only if that has failed.
 --dry-run checks every precondition of the given method, or without a method
 those that all share, and changes nothing. It exits with status 0 if all hold.
 Without a method, it also fails if a new server admits clients from which the
-old servers require authentication.
+old servers require authentication. After a migration, it says whether this
+machine is finished.
 
 --finish ends a live or an offline migration on one machine, once its server has
 taken over. It stops and masks ZooKeeper's systemd unit, replaces ZooKeeper's
@@ -164,6 +165,11 @@ func newTakeover() *cobra.Command {
 			case o.undo:
 				return inplace.Undo(cmd.Context(), c.Path, cmd.OutOrStdout())
 			case o.dryRun && !o.hasMethod():
+				if cfg, found := migratedConfig(&c); found {
+					err = reportMigrated(cmd.Context(), cfg, cmd.OutOrStdout())
+					result.TakenOver = err == nil
+					return err
+				}
 				result.Report, err = reportStage(cmd.Context(), &c, cmd.OutOrStdout())
 				if !errors.Is(err, inplace.ErrNotInPlace) {
 					result.TakenOver = err == nil && result.Has(inplace.TakenOver)

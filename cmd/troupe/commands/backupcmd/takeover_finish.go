@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"troupe/actors/config"
 	"troupe/cmd/troupe/inplace"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/retire"
@@ -43,6 +44,38 @@ func (o takeoverOptions) checkNotReturned(ctx context.Context, c *target.ConfigF
 			"see Roll back to Apache ZooKeeper in 'troupe help migration'", output.ConfigArgument(c.Path))
 	}
 	return nil
+}
+
+// migratedConfig returns the configuration of a server that has taken over, unless the dry run of a live migration applies.
+func migratedConfig(c *target.ConfigFile) (*config.Config, bool) {
+	cfg, err := c.LoadFullOrPartial() // the caller loads it again, and reports the error
+	return cfg, err == nil && len(cfg.Follow) == 0 && !inplace.IsPrepared(c.Path) && retire.HasTakenOver(cfg)
+}
+
+// reportMigrated is the dry run after an offline migration, or after one to new machines.
+func reportMigrated(ctx context.Context, cfg *config.Config, out io.Writer) error {
+	switch {
+	case retire.IsFinished(cfg):
+	case leaderOf(ctx, cfg) != ownLeader:
+		return fmt.Errorf("this server has data from ZooKeeper, but does not serve: see 'troupe status%s'. "+
+			"If you have rolled back, see Migrate again in 'troupe help migration'", output.ConfigArgument(cfg.File))
+	default:
+		if err := inplace.CheckHasMigrated(ctx, cfg); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(out, "This server has taken over.")
+	if !retire.PrintState(ctx, cfg, out) {
+		fmt.Fprintln(out, "Next, on each machine, unless that is done:", finishCommand(cfg.File))
+	}
+	return nil
+}
+
+func finishCommand(configPath string) string {
+	if configPath == inplace.PackageConfig {
+		return "troupe takeover --finish"
+	}
+	return "troupe takeover" + output.ConfigArgument(configPath) + " --finish"
 }
 
 // finishAdvice returns the last step of a migration.

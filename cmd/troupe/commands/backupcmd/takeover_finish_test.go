@@ -79,6 +79,31 @@ func TestFinish_LeavesAFileThatHarmsNoCommand(t *testing.T) {
 	cmdtest.Expect(t, 0, "Nothing to reverse", "takeover", m.cfg, "--unfinish")
 }
 
+func TestFinish_IsReportedOnceItIsUndone(t *testing.T) {
+	t.Parallel()
+	m := newMigrated(t)
+	awaitWarning := func(want bool) {
+		t.Helper()
+		wait.NoError(t, func() error { // without the zoo.cfg, only the server can know
+			status, out, errs := cmdtest.Run(t, "ensemble", "health", "--server", m.address)
+			if status != 0 || strings.Contains(out+errs, "is not retired") != want {
+				return fmt.Errorf("status %d, want 0 and a warning = %t: %s%s", status, want, out, errs)
+			}
+			return nil
+		})
+	}
+	cmdtest.Expect(t, 1, "does not serve", "takeover", m.cfg, "--dry-run")
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, "--finish", "takeover", m.cfg, "--dry-run")
+	cmdtest.Expect(t, 0, "Finished", "takeover", m.cfg, "--finish")
+	cmdtest.Expect(t, 0, "This machine is finished", "takeover", m.cfg, "--dry-run")
+	awaitWarning(false)
+	old := filepath.Join(m.dataDir, "version-2")
+	require.NoError(t, os.Remove(old))
+	require.NoError(t, os.Mkdir(old, 0o755))
+	awaitWarning(true)
+}
+
 // answerLikeZooKeeper answers every four-letter word with one text, until the listener is closed.
 func answerLikeZooKeeper(t *testing.T, address, answer string) net.Listener {
 	l, err := net.Listen("tcp", address)

@@ -52,7 +52,9 @@ func reportStage(ctx context.Context, c *target.ConfigFile, out io.Writer) (*inp
 		}
 	}
 	if retire.IsFinished(cfg) {
-		fmt.Fprintln(out, "--finish has been started on this machine. If it was interrupted, repeat it, which is always safe.")
+		if retire.PrintState(ctx, cfg, out) && report.Next != "" {
+			report.Next = "on each other machine, unless that is done: " + finishCommand(cfg.File)
+		}
 	}
 	return report, report.Print(out)
 }

@@ -56,7 +56,8 @@ The check also resolves the members' host names, and tests the TLS stores, the
 keytab and the CLI's certificate (CLIENT_JVMFLAGS) with local handshakes. These
 tests take at most 5 seconds, and produce only warnings. Run by root, the check
 also warns of files that the server's user cannot access. That is the user of the
-running server, or else the owner of dataDir.
+running server, or else of the package's unit, or else the owner of dataDir. The
+check also names each path that an installed package of ZooKeeper controls.
 
 For backups to S3, the check reads the AWS settings of this shell, and those of a
 backup.env beside the zoo.cfg. It runs no credential_process, and sends no request.
@@ -160,6 +161,7 @@ func (r *checkReport) check(ctx context.Context, c *target.ConfigFile, full bool
 }
 
 func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg *config.Config, full bool) error {
+	r.checkLeftovers(cfg)
 	if err := checkDirs(cfg); err != nil {
 		return err
 	}

@@ -9,7 +9,9 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/jvm"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/retire"
 	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/zkpackage"
 	"troupe/persistence/zookeeper"
 )
 
@@ -28,6 +30,16 @@ func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) e
 		return nil
 	}
 	return err
+}
+
+// checkLeftovers reports what ties the server to ZooKeeper's package, or to a running ZooKeeper.
+func (r *checkReport) checkLeftovers(cfg *config.Config) {
+	for _, warning := range zkpackage.Installed().Warnings(cfg) {
+		output.Warnf(r.errs, "%s", warning)
+	}
+	if retire.CheckMayRestore(cfg) != nil {
+		fmt.Fprintln(r.out, "Until the cutover, or until 'follow' is removed, 'troupe restore' does not replace this server's data.")
+	}
 }
 
 // zooKeeperOn returns the running ZooKeeper server that has a dataDir.

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
@@ -24,7 +23,6 @@ import (
 	"troupe/cmd/troupe/retire"
 	"troupe/cmd/troupe/rewrite"
 	"troupe/cmd/troupe/serverlog"
-	"troupe/cmd/troupe/serviceuser"
 	"troupe/cmd/troupe/target"
 )
 
@@ -116,31 +114,8 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 		what = fmt.Sprintf("a server may run on %s, but", cfg.DataDir)
 	case err != nil:
 		return err
-	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
-		return output.Errorf(output.NotRunning, "no server runs on %s: the last server process crashed; see %s",
-			cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
-		if why := daemon.ExitReason(cfg.DataDir); why != "" {
-			return output.Errorf(output.NotRunning, "no server runs on %s: the last server process exited with this error: %s", cfg.DataDir, why)
-		}
-		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
-			return output.Errorf(output.NotRunning,
-				"no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'",
-				cfg.DataDir)
-		}
-		if _, err := os.Stat(datadir.PidFilePath(cfg.DataDir)); err == nil { // every exit that the server controls removes the file
-			return output.Errorf(output.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+
-				"or the machine went down", cfg.DataDir)
-		}
-		if u := serviceuser.Of(cfg); u != nil { // a server that cannot read its zoo.cfg does not know where to record that
-			if problems := u.Unreadable(cfg); len(problems) > 0 {
-				return output.Errorf(output.NotRunning, "no server runs on %s: %s", cfg.DataDir, strings.Join(problems, "; "))
-			}
-		}
-		if path := target.PackagedConfig(); cfg.File == "" && path != "" {
-			return output.Errorf(output.NotRunning, "no server runs on %s; for the package's server, run 'troupe status %s'", cfg.DataDir, path)
-		}
-		return output.Errorf(output.NotRunning, "no server runs on %s", cfg.DataDir)
+		return errNotRunning(cfg)
 	}
 	lost := rewrite.FindLostFiles(ctx, cfg)
 	host, port := daemon.ClientAddress(cfg)
@@ -159,6 +134,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	probed, err := daemon.ProbeForClients(ctx, cfg)
 	mode, certificateWarning := probed.Mode, probed.Certificate
 	if r, err := target.Of(cfg).OwnHealth(ctx); err == nil { // earlier releases do not report it
+		retire.CompleteReport(ctx, cfg, &r)
 		s.Ensemble = &r
 	}
 	why := daemon.Status(cfg.DataDir)

@@ -1,0 +1,71 @@
+package retire
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"troupe/persistence/durable"
+)
+
+// packagedUnit is the service of Debian's ZooKeeper.
+const packagedUnit = "zookeeper.service"
+
+var unitDirs = []string{adminUnitDir, "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"}
+
+// canStart reports whether a service is installed, and not masked.
+func canStart(name string) bool {
+	if !hasSystemd() || isMasked(name) {
+		return false
+	}
+	if template, _, isInstance := strings.Cut(name, "@"); isInstance && canStartFile(template+"@.service") {
+		return true
+	}
+	script, err := os.Stat(filepath.Join("/etc/init.d", strings.TrimSuffix(name, ".service")))
+	return canStartFile(name) || err == nil && script.Mode()&0o111 != 0 // the removal of a package clears these bits
+}
+
+func canStartFile(name string) bool {
+	return !isMasked(name) && slices.ContainsFunc(unitDirs, func(dir string) bool { return exists(filepath.Join(dir, name)) })
+}
+
+// startsPackagedConfig reports false if the administrator has replaced a package's unit by one for another server.
+func startsPackagedConfig(name string) bool {
+	text, err := os.ReadFile(filepath.Join(adminUnitDir, name))
+	return err != nil || strings.Contains(string(text), filepath.Dir(packagedConfig))
+}
+
+// Puppet and Ansible unmask a service in order to enable it, but leave its drop-ins alone. This one makes systemd skip the
+// start, without an error. It depends on the record of Finish, so it ends with a purge of Troupe's package, and with the
+// --unfinish of a release that does not know it.
+const dropInText = `# Troupe has taken over from this Apache ZooKeeper. 'troupe takeover --unfinish' removes this file.
+[Unit]
+ConditionPathExists=!%s
+`
+
+func dropInPath(name string) string {
+	return filepath.Join(adminUnitDir, name+".d", "retired-by-troupe.conf")
+}
+
+func addDropIn(name, configPath string) error {
+	record, err := filepath.Abs(recordFile(configPath))
+	if err != nil {
+		return err
+	}
+	if err := durable.MkdirAll(filepath.Dir(dropInPath(name)), 0o755); err != nil {
+		return err
+	}
+	return durable.Replace(dropInPath(name), 0o644, durable.Content(fmt.Appendf(nil, dropInText, strings.ReplaceAll(record, "%", "%%"))))
+}
+
+func removeDropIn(name string) error {
+	if err := os.Remove(dropInPath(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	_ = os.Remove(filepath.Dir(dropInPath(name))) // it stays if it has other drop-ins
+	return nil
+}
