@@ -119,8 +119,8 @@ func (m *migration) rollBack(restore string, keepsWrites bool) {
 		m.run(host, m.rollBackStep(1)+"cd "+oldConfigDir+"\n"+restore)
 	}
 	if keepsWrites { // the last server to stop was in the last quorum
-		m.run("zk3", "cd /etc/troupe\n"+m.rollBackStep(3)+"mv /var/lib/zookeeper-new /mnt")
-		m.onAll("cp -r /mnt/zookeeper-new /var/lib; chown -R zookeeper /var/lib/zookeeper-new; cd " + oldConfigDir + "\n" + m.rollBackStep(4))
+		m.run("zk3", "cd /etc/troupe\n"+m.rollBackStep(3))
+		m.onAll("cd " + oldConfigDir + "\n" + m.rollBackStep(4))
 	}
 	m.onAll(m.rollBackStep(5))
 	m.checkClients()
@@ -155,14 +155,15 @@ END
 cp /etc/systemd/system/zookeeper.service /root
 systemctl daemon-reload; systemctl enable zookeeper; systemctl start zookeeper`
 
-// migrateOffline does steps 1 and 2 with the packages.
-func (m *migration) migrateOffline() {
+// migrateOffline does steps 1 and 2 with the packages. variations are the commands for a special layout.
+func (m *migration) migrateOffline(variations string) {
 	_, start := cutAfter(m.t, m.offlineStep(2), "troupe start zoo.cfg")
 	stop, start := cutAfter(m.t, start, "disable zookeeper")
+	copyData, start := cutAfter(m.t, start, "sync")
 	m.onAll("await troupe cli --server 127.0.0.1:2181 ls /") // a member that has only just joined has no log yet
 	m.onAll("cp " + oldConfigDir + "/zoo.cfg /root; cd " + oldConfigDir + "\n" + m.offlineStep(1))
 	m.onAll(stop)
-	m.onAll(start)
+	m.onAll(copyData + variations + start)
 	m.onAll("await " + troupeStatus)
 }
 
@@ -174,18 +175,18 @@ func TestMigrations_OfflineWithEmptiedServers(t *testing.T) {
 	skipUnlessAllMigrations(t)
 	m := newMigration(t, oldEnsemble{lines: "clientPort=2181", hasNoClients: true})
 	m.create("zk1", "/before")
-	m.migrateOffline()
+	m.migrateOffline("")
 	m.create("zk1", "/after")
 	emptyTwo := func(to string) {
 		m.run("zk1", "await "+troupeHealth)
-		for _, commands := range []string{"systemctl stop troupe; mv /var/lib/zookeeper/troupe " + to, "systemctl start --no-block troupe"} {
+		for _, commands := range []string{"systemctl stop troupe; mv /var/lib/troupe/troupe " + to, "systemctl start --no-block troupe"} {
 			m.run("zk2", commands)
 			m.run("zk3", commands)
 		}
 		// Two empty servers are no quorum, unless they have imported the old tree again.
 		m.run("zk1", "await sh -c '"+troupeStatus+" | grep quorum_data_lost'")
 		m.onAll("fails troupe cli --server 127.0.0.1:2181 get /before")
-		m.run("zk3", "systemctl stop troupe; rm -rf /var/lib/zookeeper/troupe; mv "+to+" /var/lib/zookeeper/troupe; systemctl start troupe")
+		m.run("zk3", "systemctl stop troupe; rm -rf /var/lib/troupe/troupe; mv "+to+" /var/lib/troupe/troupe; systemctl start troupe")
 		m.onAll("await troupe cli --server 127.0.0.1:2181 get /after")
 	}
 	emptyTwo("unfinished")
@@ -203,7 +204,7 @@ func TestMigrations_OfflineWithAnOwnUnit(t *testing.T) {
 	m := newMigration(t, oldEnsemble{lines: "clientPort=2181", hasNoClients: true})
 	m.onAll(ownUnit)
 	m.create("zk1", "/before")
-	m.migrateOffline()
+	m.migrateOffline("")
 	m.create("zk1", "/after")
 	finish := m.offlineStep(3)
 
@@ -212,20 +213,21 @@ func TestMigrations_OfflineWithAnOwnUnit(t *testing.T) {
 	m.rebootWithZooKeeperFirst("zk1")
 	m.wantAdviceToStopZooKeeper("zk1")
 
-	// One service needs ZooKeeper's unit, and another runs a second ZooKeeper.
+	// A stopped service and a target need ZooKeeper's unit, and another service runs a second ZooKeeper.
 	out := m.run("zk1", `cd /etc/systemd/system
 printf '[Unit]\nRequires=zookeeper.service\n[Service]\nExecStart=/bin/sleep 1000\n[Install]\nWantedBy=multi-user.target\n' >kafka.service
 sed 's|/etc/zookeeper/conf/zoo.cfg|/etc/other.cfg|' zookeeper.service >zookeeper-other.service
 printf 'dataDir=/var/lib/other\nclientPort=2281\nadmin.enableServer=false\n' >/etc/other.cfg; install -d -o zookeeper /var/lib/other
-systemctl enable kafka; systemctl start zookeeper-other; await test -d /var/lib/other/version-2
+printf '[Unit]\nRequires=zookeeper.service\n' >stack.target
+systemctl daemon-reload; systemctl start zookeeper-other; await test -d /var/lib/other/version-2
 fails `+finish+`test -d /var/lib/zookeeper/version-2
-systemctl disable kafka; rm kafka.service; systemctl daemon-reload
+rm kafka.service stack.target; systemctl daemon-reload
 `+finish+"systemctl is-active zookeeper-other; test -d /var/lib/other/version-2; systemctl stop zookeeper-other")
-	wantInOrder(m.t, out, "would stop kafka.service", "zookeeper.service is stopped and masked")
+	wantInOrder(m.t, out, "would stop kafka.service and stack.target", "zookeeper.service is stopped and masked")
 	m.onAll(finish + finish + "test $(systemctl is-enabled zookeeper) = masked")
 
-	// The unit is installed again, and keeps restarting.
-	m.run("zk1", "rm /etc/systemd/system/zookeeper.service; cp zookeeper.service /etc/systemd/system\n"+reviveZooKeeper)
+	// The unit is installed again, without its drop-in, and keeps restarting.
+	m.run("zk1", "rm -r /etc/systemd/system/zookeeper.service*; cp zookeeper.service /etc/systemd/system\n"+reviveZooKeeper)
 	m.rebootWithZooKeeperFirst("zk1")
 	m.run("zk1", "await "+troupeStatus+"\ntest $(systemctl show --value -p NRestarts troupe) = 0\n"+finish+"fails pgrep java")
 	m.wantAfterReboot(true, "after before")

@@ -113,6 +113,12 @@ func (m *migration) onHost(commands string, args ...string) string {
 	return string(out)
 }
 
+// startWriter starts only the lighter of the clients.
+func (m *migration) startWriter() {
+	m.clients = []*application{m.startApplication("kazoo", "/usr/bin/python3", "testdata/lock.py", strings.Join(m.machines, ":2181,")+":2181", "{}")}
+	m.checkClients()
+}
+
 func (m *migration) startClients() {
 	java := strings.Fields("java " + lightJVM)
 	servers, kazooOptions := strings.Join(m.machines, ":2181,")+":2181", "{}"
