@@ -1,10 +1,12 @@
 package inplace
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -44,15 +46,27 @@ func (p *plan) warnOfDependentServices(ctx context.Context) {
 	if p.record.OldUnit == "" {
 		return
 	}
-	unit := p.record.OldUnit + ".service"
-	text, err := exec.CommandContext(ctx, "systemctl", "show", "--property=RequiredBy,RequisiteOf,BoundBy,ConsistsOf", "--value", "--", unit).Output()
-	if err != nil {
-		p.warnf("cannot tell which services restart with %s: systemctl: %v", unit, err)
-		return
-	}
-	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(string(text)))) {
-		if strings.HasSuffix(name, ".service") || strings.HasSuffix(name, ".target") {
-			p.warnf("systemd restarts and stops %s together with ZooKeeper: first remove %s from that unit, with 'systemctl edit --full %[1]s'", name, unit)
+	old := p.record.OldUnit + ".service"
+	// A target passes a restart on. For each unit that is reached, toEdit has the one that requires ZooKeeper's.
+	toEdit := map[string]string{}
+	for queue := []string{old}; len(queue) > 0; queue = queue[1:] {
+		unit := queue[0]
+		text, err := exec.CommandContext(ctx, "systemctl", "show", "--property=RequiredBy,RequisiteOf,BoundBy,ConsistsOf", "--value", "--", unit).Output()
+		if err != nil {
+			p.warnf("cannot tell which services restart with %s: systemctl: %v", unit, err)
+			return
+		}
+		for _, name := range slices.Sorted(strings.FieldsSeq(string(text))) {
+			if name == old || toEdit[name] != "" {
+				continue
+			}
+			toEdit[name] = cmp.Or(toEdit[unit], name)
+			switch filepath.Ext(name) {
+			case ".target":
+				queue = append(queue, name)
+			case ".service":
+				p.warnf("systemd restarts and stops %s together with ZooKeeper: first remove %s from %s, with 'systemctl edit --full %[3]s'", name, old, toEdit[name])
+			}
 		}
 	}
 }
