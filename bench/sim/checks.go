@@ -24,6 +24,8 @@ const (
 	EqualTrees                Invariant = "equal trees"
 	Linearizability           Invariant = "linearizability"
 	RequestSemantics          Invariant = "requests"
+	ExactlyOnce               Invariant = "writes"
+	ClientsStayConnected      Invariant = "connections"
 	SessionSemantics          Invariant = "sessions"
 	DisconnectBeforeExpiry    Invariant = "leases"
 	WatchSemantics            Invariant = "events"
@@ -66,6 +68,8 @@ var Invariants = []struct {
 	{EqualTrees, "servers that have delivered the same records have equal trees"},
 	{Linearizability, "writes, and reads after a sync, are linearizable"},
 	{RequestSemantics, "a session's requests are executed in the order in which they were sent, and answered exactly once"},
+	{ExactlyOnce, "no write is doubled or reordered, or applied after its client has read on a later connection"},
+	{ClientsStayConnected, "a running server disconnects a client only in the cases that the manual lists"},
 	{SessionSemantics, "a session does not expire while its client is alive, and expires soon after its timeout"},
 	{DisconnectBeforeExpiry, "no session times out while a server still answers its client"},
 	{WatchSemantics, "a client gets the watch event before any reply that shows the change"},

@@ -3,7 +3,6 @@ package sim
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"time"
 
 	"troupe/actors/clientconn/session/connection"
@@ -186,6 +185,7 @@ func (c *client) onConnected(id wire.SessionID, readOnly bool) {
 	c.readOnly = readOnly
 	if id == 0 {
 		c.w.checkSessionExpired(c)
+		c.noteGivenUp()
 		c.endSession()
 		return
 	}
@@ -291,7 +291,7 @@ func (c *client) read(r *register, knownVersion int32) {
 // write writes a value that no other request writes.
 func (c *client) write(r *register) {
 	c.counter++
-	o := op{kind: opSet, register: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownVersion: r.done}
+	o := op{kind: opSet, register: r, path: r.path, value: valueOf(c.id, c.counter), knownVersion: r.done}
 	if r.done < 0 {
 		o.kind = opCreate
 		o.request = &wire.Create{Kind: wire.OpCreate2, Path: r.path, Data: []byte(o.value), ACL: wire.OpenACL}
@@ -394,6 +394,7 @@ func (c *client) checkError(o *op, a *replyFields) {
 // onReadReply checks the reply to a read, and records the watch that the read has set. Reading a missing register sets no
 // watch.
 func (c *client) onReadReply(o *op, a *replyFields) {
+	c.checkNothingIsLate(a.applied)
 	o.register.checkRead(c.w, o, a.version, a.value)
 	c.sawVersion(o.register, a.version)
 	if o.watch && a.err == wire.OK {

@@ -16,21 +16,25 @@ import (
 // server.
 type conn struct {
 	connection.Conn
-	node           *node
-	incarnation    int
-	connID         watch.ConnID
-	client         *client
-	password       []byte                   // the password for a new session
-	session        wire.SessionID           // 0 until the client is attached
-	generation     schema.SessionGeneration // orders the connections of one session; 0 until the client is attached
-	prevGeneration schema.SessionGeneration // the generation of the session's newest connection when the client connected
-	unread         []connection.Frame       // received requests that will be handled as one batch
-	roleID         int                      // the role (leader or follower) that handles the connection's requests
-	sessionHandler *sessions.Clients        // the session handler of the server's current leader or follower role
-	answeredAt     time.Duration            // for the checker: when the client was last sent anything
-	closed         bool
-	readOnly       bool // the server was in read-only mode when the client connected
-	local          bool // the connection was attached to a local (not global) session
+	node            *node
+	incarnation     int
+	connID          watch.ConnID
+	client          *client
+	password        []byte                   // the password for a new session
+	session         wire.SessionID           // 0 until the client is attached
+	generation      schema.SessionGeneration // orders the connections of one session; 0 until the client is attached
+	prevGeneration  schema.SessionGeneration // the generation of the session's newest connection when the client connected
+	unread          []connection.Frame       // received requests that will be handled as one batch
+	roleID          int                      // the role (leader or follower) that handles the connection's requests
+	sessionHandler  *sessions.Clients        // the session handler of the server's current leader or follower role
+	answeredAt      time.Duration            // for the checker: when the client was last sent anything
+	earlierWrites   int                      // for the checker: the client's counter when it connected
+	leaderLostAt    time.Duration            // for the checker: when the server last lost its leader
+	mayBeTurnedAway bool                     // for the checker: the server's tree is being replaced, or may be wrong
+	resubmissions   int
+	closed          bool
+	readOnly        bool // the server was in read-only mode when the client connected
+	local           bool // the connection was attached to a local (not global) session
 
 	toServer, toClient   time.Duration // delivery time of the last message, which later ones must not overtake
 	fromTree, fromServer time.Duration // delivery time of the last message from the tree's actor, and from the server's, which keeps them FIFO
@@ -39,8 +43,10 @@ type conn struct {
 
 // newConn returns a client's connection to a server.
 func newConn(n *node, number watch.ConnID, c *client) *conn {
-	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}}
+	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}, earlierWrites: c.counter}
 	k.Conn = connection.New(number, n.connLimits(), k)
+	// A connection treats its writes to ZooKeeper as earlier releases treat all: it retains none, and claims no session.
+	k.SetLeader(sessions.LeaderInfo{IsZooKeeper: n.predatesResubmission()})
 	if n.hasLeases() {
 		k.UseLease(sessions.NewLease(sessions.Unshared{}))
 	}
@@ -161,6 +167,7 @@ func (c *conn) performEffects(effects []connection.Effect) {
 			}
 			n.admit(c.sessionHandler, f)
 		case *sessions.Submit:
+			c.noteForwarded(f.Requests)
 			n.submit(c.sessionHandler, f.Requests)
 		case *responder.Sync, *responder.Revalidate, *responder.DryRun:
 			if c.roleID == n.roleID {
@@ -190,6 +197,16 @@ func (c *conn) catchUp(f connection.CatchUp) {
 	}
 }
 
+func (c *conn) onCaughtUp(m *responder.CaughtUp) {
+	resubmits := c.HasUnansweredWrites()
+	effects := c.OnCaughtUp(m.Round, c.clock(), nil)
+	if resubmits && len(effects) > 0 && c.State() != connection.Ended {
+		c.onResubmitted()
+		effects = c.node.w.o.PlantedBug.alterResubmission(effects)
+	}
+	c.performEffects(effects)
+}
+
 // fromResponder delivers a message from the tree's request processor to the connection, after a simulated delay between
 // actors.
 func (c *conn) fromResponder(m any) {
@@ -212,7 +229,7 @@ func (c *conn) fromResponder(m any) {
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
-			c.OnWritesAnswered(m.AnsweredWrites)
+			c.OnWritesAnswered(c.node.w.o.PlantedBug.answeredWrites(c, m.AnsweredWrites))
 			c.performEffects(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
 			c.performEffects(c.DryRunPassed(nil))
@@ -223,7 +240,7 @@ func (c *conn) fromResponder(m any) {
 		case *responder.Redirect:
 			c.performEffects(c.OnRedirectToOtherServer(nil))
 		case *responder.CaughtUp:
-			c.performEffects(c.node.w.o.PlantedBug.alterResubmission(c.OnCaughtUp(m.Round, c.clock(), nil)))
+			c.onCaughtUp(m)
 		}
 	})
 }
@@ -231,7 +248,12 @@ func (c *conn) fromResponder(m any) {
 // leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
 // found a leader.
 func (c *conn) leaderLost() {
-	if c.node.isStuck(gatewayPart, c.leaderLost) {
+	c.leaderLostAt = c.node.w.now
+	c.tellLeaderLost()
+}
+
+func (c *conn) tellLeaderLost() {
+	if c.node.isStuck(gatewayPart, c.tellLeaderLost) {
 		return
 	}
 	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.LeaderLost(c.clock(), nil)) })
@@ -255,6 +277,7 @@ func (c *conn) close(end *connection.CloseReason) {
 	why := "by the client"
 	if end != nil {
 		why = string(end.Reason)
+		c.checkDisconnection(end.Reason)
 	}
 	c.node.tracef("client %d: %s", c.client.id, why)
 	c.closed = true

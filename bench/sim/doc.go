@@ -16,6 +16,7 @@
 //
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
+//	interruptions.go                   short faults under the default timeouts, and second failures during a resubmission
 //	resize.go                          rolling edits of the server.N lines
 //	stuck_parts.go                     a server whose parts stall separately
 //	bandwidth.go, link.go              ports and links with a bandwidth; frames, heartbeats and backlog estimates
@@ -33,6 +34,8 @@
 //	checks.go                          the list of invariants
 //	zab_properties.go                  Zab's properties
 //	history_checks.go                  durability, linearizability and sessions
+//	write_checks.go                    no write is doubled, reordered or late
+//	disconnections.go                  no client is disconnected outside the documented cases
 //	leases.go                          no session times out while a server answers its client
 //	operator_invariants.go             the invariants under an operator's mistakes
 //

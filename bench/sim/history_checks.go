@@ -20,6 +20,7 @@ type globalHistory struct {
 	primaries           []primary
 	broadcast           map[uint64]broadcastOrigin // the origin of each broadcast record, by its hash
 	sessions            map[wire.SessionID]*sessionState
+	writes              map[wire.SessionID]*sessionWrites
 	epochProposers      map[wire.Epoch]string // the leader that proposed each epoch, by name
 	terms               map[wire.Epoch]string
 	epochStarts         map[wire.Epoch]deliveredRecord   // for each epoch, the last record of the history that its leader started with
@@ -42,6 +43,7 @@ type sessionState struct {
 	ownerGeneration  []schema.SessionGeneration         // the generation (sequence number) of the connection that owns the session
 	latestGeneration schema.SessionGeneration           // the generation of the newest connection that was attached to the session
 	timeoutByConn    map[schema.SessionGeneration]int32 // the timeout of each connection, in milliseconds
+	previous         map[int]grant                      // by server: from its last established leadership
 }
 
 // register is a znode that clients read and write. Its versions order those operations for the linearizability check.
@@ -55,6 +57,7 @@ func (w *world) newGlobalHistory(registers int) globalHistory {
 	c := globalHistory{broadcast: make(map[uint64]broadcastOrigin), sessions: make(map[wire.SessionID]*sessionState),
 		epochProposers: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), epochStarts: make(map[wire.Epoch]deliveredRecord),
 		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64][]wire.ServerID), rules: newRuleHistory()}
+	c.writes = make(map[wire.SessionID]*sessionWrites)
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}
@@ -129,6 +132,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 		w.checkKeeperWrite(r, out)
 	}
 	w.checkDisconnected(r)
+	w.checkWrittenOnce(r, out)
 	l := w.history.sessions[r.Session]
 	switch {
 	case r.Flags&schema.FlagLocalSession != 0:
@@ -183,7 +187,30 @@ func (c *globalHistory) onTimeoutsRestarted(n *node) {
 // onLeaderElected resets a new leader's knowledge of each session to the timeout with which the session was created.
 func (c *globalHistory) onLeaderElected(n *node) {
 	for _, l := range c.sessions {
+		if l.previous == nil {
+			l.previous = make(map[int]grant)
+		}
+		if n.wasEstablished {
+			l.previous[n.slot] = grant{timeout: l.granted[n.slot], owner: l.ownerGeneration[n.slot]}
+		}
 		l.granted[n.slot], l.ownerGeneration[n.slot] = l.timeout, 0
+	}
+	n.wasEstablished = false
+}
+
+// grant is what a leader knew of a session.
+type grant struct {
+	timeout time.Duration
+	owner   schema.SessionGeneration
+}
+
+// onTimeoutsContinued records that a server leads again, and continues with the timeouts that it had granted.
+func (c *globalHistory) onTimeoutsContinued(n *node) {
+	for _, l := range c.sessions {
+		if g, known := l.previous[n.slot]; known && g.owner >= l.ownerGeneration[n.slot] {
+			l.granted[n.slot] = g.timeout
+			l.ownerGeneration[n.slot] = g.owner
+		}
 	}
 }
 

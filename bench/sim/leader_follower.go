@@ -152,10 +152,7 @@ func (n *node) perform(f zab.Effect) {
 	case zab.Serve:
 		n.serve(f.Epoch)
 	case zab.LearnerJoined:
-		n.w.history.onTimeoutsReported(n, f.AttachedSessions)
-		for _, a := range f.AttachedSessions {
-			n.touchSession(a.Session)
-		}
+		n.noteReportedConnections(f.AttachedSessions)
 		n.performSessionEffects(n.sessions.OnLearnerJoined(f, n.now(), nil))
 	case zab.FlushWithin:
 		n.flush(f.Delay * 11 / 10) // a margin, because the server's clock may be slow
@@ -240,7 +237,7 @@ func (n *node) readLog(f zab.ReadLog) {
 // zab.
 func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
-	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest:
+	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest, *peermsg.SessionMovedNotice:
 		n.handleSessionRequest(from, q)
 		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks {
 			// The hint that a learner forwarded the write affects only latency, and only if disks are slow.
@@ -261,14 +258,22 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 // disk, and all others to package zab.
 func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
-	case *peermsg.OpenSessionReply, *peermsg.SyncReply, *peermsg.SessionMovedNotice:
+	case *peermsg.OpenSessionReply, *peermsg.SyncReply:
 		n.onSessionReply(q)
+	case *peermsg.SessionMovedNotice:
+		n.onSessionReply(q)
+		if echo := n.clients.Echo(q); echo != nil && !n.predatesResubmission() {
+			n.send(from, echo)
+		}
 	case *peermsg.Propose:
 		n.w.o.PlantedBug.onProposal(n)
 		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	case *peermsg.SnapshotBegin:
 		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
-		n.receiving = n.receiving || q.JoinAttemptID == n.joinAttempt
+		if q.JoinAttemptID == n.joinAttempt {
+			n.receiving = true
+			n.turnAwayClients()
+		}
 	case *peermsg.SnapshotChunk:
 		n.snapshotChunkReceived(q)
 	default:

@@ -212,7 +212,7 @@ func (m PlantedBug) verifyLeadership(n *node, t *sessions.PendingRequest) {
 // alterResumeReply lets a planted bug alter the leader's reply to a session resumption. Session 0 in the reply means that there
 // is no such session.
 func (m PlantedBug) alterResumeReply(n *node, id wire.SessionID, f sessions.Effect) {
-	if a := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); m == ResumeEndedSessions && a.Session == 0 {
+	if a, ok := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); ok && m == ResumeEndedSessions && a.Session == 0 {
 		a.Session, a.Generation = id, schema.SessionGeneration(n.leader.Epoch())<<32+1<<31
 	}
 }
@@ -256,14 +256,15 @@ func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 
 // alterRecord lets a planted bug alter a record just before a server applies it.
 func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
-	if m == ServeMovedSession && r.Op != wire.OpCreateSession {
-		for _, c := range n.conns {
-			if c.session == r.Session && c.generation < r.SessionGeneration {
-				stale := *r
-				stale.SessionGeneration = 0 // planted bug: the tree no longer notices that the session has moved to a newer connection
-				return &stale
-			}
-		}
+	if m.hidesMove(n, r) {
+		stale := *r
+		stale.SessionGeneration = 0
+		return &stale
+	}
+	if m == IgnoreAbandonedSessions && r.Op == wire.OpError && r.SessionGeneration == 0 {
+		anonymous := *r
+		anonymous.Session = 0
+		return &anonymous
 	}
 	if m == ApplyKeeperOpsBeforeUpgrade && isKeeperRecord(r) {
 		early := *r

@@ -36,8 +36,9 @@ type node struct {
 	disk        *disk
 	port        port
 
-	maxVersion       uint8 // the highest cluster version that the running binary supports
-	installedVersion uint8 // the highest cluster version of the binary that runs after the next restart
+	maxVersion          uint8 // the highest cluster version that the running binary supports
+	runsPreviousRelease bool  // the binary is release 0.11.0, whose cluster version is the latest too
+	installedVersion    uint8 // the highest cluster version of the binary that runs after the next restart
 
 	alive           bool
 	incarnation     int        // incremented at each crash; events for an earlier incarnation are dropped
@@ -73,6 +74,8 @@ type node struct {
 	mayOverrideRules     bool       // see the method of membership.Start
 
 	roleID         int // incremented with each role; events for an earlier role are dropped
+	roleBeganAt    time.Duration
+	clientWait     lifecycle.ClientWait
 	leaderID       wire.ServerID
 	leader         *zab.Leader
 	follower       *zab.Follower
@@ -93,6 +96,10 @@ type node struct {
 	clients        *sessions.Clients
 	scheduler      *scheduledWrites
 	closesProposed map[wire.SessionID]bool // sessions whose close this leader has proposed
+	deadlines      *sessions.Deadlines     // from when this server last led
+	ledUntil       time.Duration           // when the deadlines were taken
+	ledEpoch       wire.Epoch              // for the checker: the last epoch in which this process has led; 0 if there is none
+	wasEstablished bool                    // for the checker: this server's latest leadership has served
 	silentTicks    map[wire.SessionID]int  // ticks since this leader last heard from each session
 
 	// State that only planted bugs use.
@@ -233,6 +240,9 @@ func (n *node) startProcess() {
 	n.elector = election.New(n.id, n.servers())
 	n.streams = make(map[wire.ServerID]*stream)
 	n.machine = lifecycle.New(n.options())
+	n.clientWait = lifecycle.ClientWait{PeerTimeout: n.w.params.peerTimeout}
+	n.deadlines = nil
+	n.ledEpoch = 0
 	n.clients, n.upgradedOffline = sessions.NewClients(0, false), nil
 	n.clients.End()
 	n.corrupt = false
@@ -473,6 +483,7 @@ func (n *node) onTick() {
 		n.disk.noteCommitted(n.tree.AppliedZxid())
 	}
 	n.stepRole(n.memoryUsage())
+	n.reviewClientWait()
 	n.tickSessions()
 	n.runAutopilot()
 }

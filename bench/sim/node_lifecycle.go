@@ -17,6 +17,7 @@ import (
 // performNodeEffects performs the effects of package node, through the same driver as a real server.
 func (n *node) performNodeEffects(effects []lifecycle.Effect) {
 	lifecycle.PerformEffects(n.machine, n, effects)
+	n.reviewClientWait()
 }
 
 // start sends the state machine its first event.
@@ -152,6 +153,7 @@ func (n *node) ReportFencedCopy(f lifecycle.ReportFencedCopy) {
 func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) {
 	n.roleID++
 	term := n.roleID
+	n.roleBeganAt = n.w.now
 	n.leaderID = who
 	n.flushing = false
 	p := n.w.params
@@ -209,6 +211,7 @@ func (n *node) endRole(o zab.RoleEnded) {
 			n.w.fail(NoPanicOrDecodeError, "%v gives no cause for the end of its leadership: %s", n, o.Reason)
 		}
 		rest = n.leader.RetainedState()
+		n.keepDeadlines()
 	} else {
 		rest = n.follower.RetainedState()
 	}

@@ -105,6 +105,11 @@ const (
 	StartEmptyWithoutSnapshot
 	SyncCountsObserver
 	SyncTakesTwoVotersForQuorum
+	ResubmitAppliedWrites
+	ResubmitInReverse
+	IgnoreSessionClaims
+	IgnoreAbandonedSessions
+	DisconnectWriters
 	NumPlantedBugs // the number of mutations
 )
 
@@ -204,6 +209,13 @@ var bugDescriptions = [NumPlantedBugs]string{
 	ForgetResumedTimeouts:     "a new leader does not learn the timeouts that clients negotiated when they resumed their sessions",
 	ServeMovedSession:         "a server keeps serving a connection whose session has moved to another connection",
 	ForgetLocalSessions:       "a server without a leader forgets the local sessions of its clients",
+
+	// Bugs in the resubmission of writes.
+	ResubmitAppliedWrites:   "a connection resubmits the writes that the new leader has committed",
+	ResubmitInReverse:       "a connection resubmits its writes in reverse order",
+	IgnoreSessionClaims:     "a server resubmits the writes of a session that has moved under an earlier leader",
+	IgnoreAbandonedSessions: "a server resubmits the writes of a local session whose client has gone on with a new session",
+	DisconnectWriters:       "a leader change disconnects the clients that have a write in flight",
 
 	// Bugs in replies to clients.
 	SyncWithoutQuorumCheck: "a leader answers a sync without confirming its leadership with a quorum",

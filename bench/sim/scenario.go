@@ -62,6 +62,7 @@ const (
 	RemovedServersRun                   // an edit removes servers that know the quorum secret, and they keep running
 	StandaloneGrows                     // a standalone server grows into an ensemble by an edit
 	DeposedMinority                     // like DeposedLeader, but learners that are no quorum stay with the leader
+	Interruptions                       // short faults, one after another, which clients must not notice
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -141,6 +142,8 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = pick(w, []int{1, 2, 3, 3, 3, 4}), 1+w.rnd.IntN(2)
 		w.params.faultsFrom, w.params.faultsUntil = 0, 20*time.Second
 		w.params.thinkTime, w.params.clients = 100*time.Millisecond, 4
+	case Interruptions:
+		w.configureInterruptions()
 	case SlowDisks:
 		w.params.trimsLogs = true
 	case SlowLeader:
@@ -216,6 +219,8 @@ func (s Scenario) planAccident(w *world) {
 	case LeadershipTransfers:
 		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond,
 			func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).stepRole(zab.RequestLeadership{}) }})
+	case Interruptions:
+		w.planInterruptions()
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:

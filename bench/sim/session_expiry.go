@@ -5,10 +5,32 @@ import (
 
 	"troupe/cluster/sessions"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // touchSession records that the leader has restarted a session's timeout.
 func (n *node) touchSession(id wire.SessionID) { delete(n.silentTicks, id) }
+
+// noteReportedConnections records that a server has reported its connections, which restarts the timeouts of those that the
+// leader has not known.
+func (n *node) noteReportedConnections(all []peermsg.AttachedSession) {
+	for _, a := range all {
+		l := n.w.history.sessions[a.Session]
+		if l == nil || a.Generation > l.ownerGeneration[n.slot] {
+			n.touchSession(a.Session)
+		}
+	}
+	n.w.history.onTimeoutsReported(n, all)
+}
+
+// keepDeadlines keeps the session timeouts of a leader whose role ends.
+func (n *node) keepDeadlines() {
+	if d := n.sessions.Deadlines(n.now()); d != nil && !n.predatesResubmission() {
+		n.deadlines = d
+		n.ledUntil = n.now()
+		n.ledEpoch = n.leader.Epoch()
+	}
+}
 
 // checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader
 // may restart a session's timeout once.
@@ -22,6 +44,7 @@ func (w *world) checkOverdue(n *node) {
 	}
 	for id, l := range w.history.sessions {
 		if !l.alive || n.closesProposed[id] {
+			delete(n.silentTicks, id)
 			continue
 		}
 		n.silentTicks[id]++

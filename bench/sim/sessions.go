@@ -23,10 +23,17 @@ func (n *node) startSessionTracking(e wire.Epoch) {
 	}
 	here := n.responder.Sessions()
 	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions,
-		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(sortBySession(here.AttachedSessions)), TickInterval: tickInterval, WallMillis: n.wall()}
-	n.lastSessionTick, n.silentTicks = n.now(), nil
-	n.w.history.onTimeoutsRestarted(n)
-	n.w.history.onTimeoutsReported(n, p.AttachedSessions)
+		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(sortBySession(here.AttachedSessions)), TickInterval: tickInterval, WallMillis: n.wall(),
+		Previous: n.deadlines, Outage: n.now() - n.ledUntil}
+	n.lastSessionTick = n.now()
+	n.wasEstablished = true
+	if leadsAgain := n.ledEpoch != 0 && e == n.ledEpoch+1; leadsAgain {
+		n.w.history.onTimeoutsContinued(n)
+	} else {
+		n.silentTicks = nil
+		n.w.history.onTimeoutsRestarted(n)
+	}
+	n.noteReportedConnections(p.AttachedSessions)
 	n.performSessionEffects(n.sessions.Initialize(p, n.now(), nil))
 	term := n.roleID
 	var again func()
@@ -69,7 +76,10 @@ func (n *node) handleSessionRequest(from wire.ServerID, m peermsg.PeerMessage) {
 
 // performSessionEffects performs the effects that the session tracker (package sessions) has returned.
 func (n *node) performSessionEffects(effects []sessions.Effect) {
-	for _, f := range effects {
+	for i, f := range effects {
+		if n.predatesResubmission() && isAboutEchoes(effects[i:]) {
+			continue
+		}
 		switch f := f.(type) {
 		case sessions.Propose:
 			n.order(f.Requests)
@@ -77,9 +87,11 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 			n.w.o.PlantedBug.verifyLeadership(n, f.PendingRequest)
 		case sessions.Send:
 			if a, ok := f.Message.(*peermsg.OpenSessionReply); ok {
-				n.w.checkAdmitted(n, a)
 				n.w.checkResumed(n, a)
-				n.touchSession(a.Session)
+				if l := n.w.history.sessions[a.Session]; l == nil || l.ownerGeneration[n.slot] < a.Generation { // see noteResumed
+					n.w.checkAdmitted(n, a)
+					n.touchSession(a.Session)
+				}
 			}
 			if f.To == n.id {
 				n.onSessionReply(f.Message)
@@ -88,6 +100,21 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 			}
 		}
 	}
+}
+
+// isAboutEchoes reports whether the first effect is a notice that earlier releases do not send: it asks for echoes, or says
+// that a resumed session needs no claim.
+func isAboutEchoes(effects []sessions.Effect) bool {
+	send, _ := effects[0].(sessions.Send)
+	notice, isNotice := send.Message.(*peermsg.SessionMovedNotice)
+	if !isNotice || notice.Session == 0 {
+		return isNotice
+	}
+	return slices.ContainsFunc(effects, func(f sessions.Effect) bool {
+		other, _ := f.(sessions.Send)
+		reply, isReply := other.Message.(*peermsg.OpenSessionReply)
+		return isReply && other.To == send.To && reply.Generation == notice.Generation
+	})
 }
 
 // onSessionReply handles the leader's reply to a session request of this server.
@@ -145,6 +172,7 @@ func (n *node) tickSessions() {
 	n.tickLocal()
 	n.tickReader()
 	if n.leader != nil {
+		n.performSessionEffects(n.sessions.ReleaseOverdueResumptions(n.now()))
 		n.w.checkOverdue(n)
 		over := n.w.o.PlantedBug.expireSessions(n)
 		for _, id := range over {
@@ -179,11 +207,22 @@ func (n *node) touch(by *sessions.Clients, t *sessions.Touch) {
 	}
 }
 
+// noteResumed tells the checker of a resumption whose reply the leader may hold back.
+func (n *node) noteResumed(id wire.SessionID, effects []sessions.Effect) {
+	for _, f := range effects {
+		if notice, ok := f.(sessions.Send).Message.(*peermsg.SessionMovedNotice); ok {
+			n.w.checkAdmitted(n, &peermsg.OpenSessionReply{Session: id, Generation: notice.Generation})
+			n.touchSession(id)
+		}
+	}
+}
+
 func (n *node) syncPoint(f zab.SyncPoint) {
 	t := f.Token.(*sessions.PendingRequest)
 	effects := n.sessions.OnLeaderVerified(t, f.Zxid, n.now(), nil)
 	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
-		n.w.o.PlantedBug.alterResumeReply(n, id, effects[0])
+		n.w.o.PlantedBug.alterResumeReply(n, id, effects[len(effects)-1])
+		n.noteResumed(id, effects)
 		n.w.history.onTimeoutGranted(n, id, timeout)
 	}
 	n.performSessionEffects(effects)

@@ -60,6 +60,7 @@ type Result struct {
 	ExpiredLeases                         int           // connections that a server closed because their lease had expired
 	ReadOnlySessions                      int           // sessions on read-only servers
 	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
+	Resubmissions                         ResubmissionCounts
 }
 
 // event is a function scheduled for a simulated time.
@@ -314,7 +315,9 @@ func (w *world) build() {
 	if w.o.Scenario.followsRunbook() { // the runbook is the only fault, and ends the run
 		return
 	}
-	w.planFaults()
+	if w.o.Scenario != Interruptions {
+		w.planFaults()
+	}
 	w.after(w.params.faultsUntil, w.heal)
 }
 

@@ -96,6 +96,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 
 // add adds the statistics of another run. For RecoveryTime it keeps the maximum.
 func (r *Result) add(o Result) {
+	r.Resubmissions.add(o.Resubmissions)
 	r.Events += o.Events
 	r.Faults += o.Faults
 	r.ExpiredLeases += o.ExpiredLeases

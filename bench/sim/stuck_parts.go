@@ -170,7 +170,7 @@ func (n *node) monitorStalls(d *stall.Detector) {
 	n.isolate(v.Isolate)
 	for _, c := range n.conns {
 		if c.HasSession() && c.Timeout() <= v.DisconnectUpTo {
-			c.close(&connection.CloseReason{Reason: "the server is stuck"})
+			c.close(&connection.CloseReason{Reason: stuckServer})
 		}
 	}
 	n.w.after(v.NextSample, func() { n.monitorStalls(d) })

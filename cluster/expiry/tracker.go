@@ -108,6 +108,39 @@ func (t *Tracker) Len() int { return len(t.sessions) }
 // lasted a third of that timeout. The client may have dropped its connection, and needs time to reconnect.
 const longPause = time.Second
 
+// isRestartedBy reports whether a stall that exceeds longPause restarts the session's timeout.
+func (e *entry) isRestartedBy(stall time.Duration) bool {
+	return !e.restartedByStall && stall >= e.timeout/3
+}
+
+// Remainder is what is left of a session's timeout. The zero value is that of an expired session.
+type Remainder struct {
+	left             time.Duration
+	restartedByStall bool
+}
+
+// LastTick returns the time of the last Tick.
+func (t *Tracker) LastTick() time.Duration { return t.now }
+
+// Remainder returns what was left of a tracked session's timeout at the last Tick.
+func (t *Tracker) Remainder(id wire.SessionID) Remainder {
+	e := t.sessions[id]
+	return Remainder{left: time.Duration(e.bucket)*t.tick + t.totalStall - t.now, restartedByStall: e.restartedByStall}
+}
+
+// Continue shortens the timeout of a session that was just added to its remainder in another Tracker. The time between the two
+// counts as a stall.
+func (t *Tracker) Continue(id wire.SessionID, r Remainder, stall, now time.Duration) {
+	e := t.sessions[id]
+	e.restartedByStall = r.restartedByStall
+	if stall > longPause && e.isRestartedBy(stall) {
+		e.restartedByStall = true
+		return
+	}
+	elapsed := max(e.timeout-r.left, 0)
+	t.assignBucket(id, e, now-t.totalStall-elapsed)
+}
+
 // Tick advances the clock, and removes and returns the expired sessions. If it is called more than one tick late, this
 // server was stalled, and the delay does not count against sessions. If it is more than a quarter tick late, it expires
 // nothing, so that queued heartbeats are handled first; but it never skips twice in a row.
@@ -119,7 +152,7 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 	}
 	if late > max(longPause, t.tick) {
 		for id, e := range t.sessions {
-			if !e.restartedByStall && late >= e.timeout/3 {
+			if e.isRestartedBy(late) {
 				e.restartedByStall = true
 				t.assignBucket(id, e, t.now-t.totalStall)
 			}

@@ -39,7 +39,8 @@ func (w *ClientWait) TurnsAway(m *Machine, now time.Duration) bool {
 	return w.isOver
 }
 
-// isLeftOut reports whether other servers have a leader that this one cannot reach, or that keeps rejecting it.
+// isLeftOut reports whether other servers have a leader that this one cannot reach, that keeps rejecting it, or that it
+// does not even try to join, as when its disk hangs.
 func (m *Machine) isLeftOut() bool {
 	if m.isExcluded() {
 		return true
@@ -48,7 +49,7 @@ func (m *Machine) isLeftOut() bool {
 		if n == nil || n.State == peermsg.Looking || n.Leader == wire.Nobody || n.Leader == m.o.Self {
 			continue
 		}
-		if _, linked := m.peers[n.Leader]; !linked || m.failedAttempts >= maxRejections {
+		if _, linked := m.peers[n.Leader]; !linked || !m.hasRole() || m.failedAttempts >= maxRejections {
 			return true
 		}
 	}

@@ -8,11 +8,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// attachment is what a Table keeps of a session only to explain its expiry.
+// attachment is what a Table keeps of a session's last connection.
 type attachment struct {
 	timeoutMillis int32
 	server        wire.ServerID // of the last connection; 0 if unknown
 	join          peermsg.JoinAttemptID
+	// isSole is set if every older connection is closed, or will be by a record that has been proposed.
+	isSole bool
 }
 
 // Expired describes a session that has just expired.
@@ -26,7 +28,17 @@ type Expired struct {
 // noteServer records which server has the connection that owns a session.
 func (t *Table) noteServer(id wire.SessionID, server wire.ServerID, join peermsg.JoinAttemptID) {
 	if a, tracked := t.attachments[id]; tracked {
-		t.attachments[id] = attachment{timeoutMillis: a.timeoutMillis, server: server, join: join}
+		a.server = server
+		a.join = join
+		t.attachments[id] = a
+	}
+}
+
+// markSole records that a session has no connection with an older generation than g.
+func (t *Table) markSole(id wire.SessionID, g schema.SessionGeneration) {
+	if a, tracked := t.attachments[id]; tracked && !a.isSole && g != 0 && g == t.generations[id] {
+		a.isSole = true
+		t.attachments[id] = a
 	}
 }
 

@@ -17,6 +17,8 @@ type Forwarder struct {
 	touched       map[wire.SessionID]struct{}
 	touchOrder    []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
 	renewals      renewalQueue
+	lastMove      SessionMoved // the latest notice: see moves.go
+	echoes        bool         // the leader has asked for an echo of each notice
 }
 
 // Admit is a connection's request to resume a session, or to open a new one if Session is 0.
@@ -64,6 +66,7 @@ type (
 		Session       wire.SessionID
 		Generation    schema.SessionGeneration
 		IsNew         bool
+		IsSole        bool   // the resumed session has no other connection
 		LocalPassword []byte // the password of a local session; nil for a global one
 	}
 	// RefuseSession tells a connection that its session is closed or closing.
@@ -164,7 +167,7 @@ func (f *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		if m.Session == 0 {
 			return RefuseSession{q.Conn}
 		}
-		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew}
+		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew, IsSole: f.lastMove == SessionMoved{m.Session, m.Generation}}
 	case *peermsg.SyncReply:
 		waiting := f.pendingSyncs[m.RequestID]
 		if waiting == nil || m.JoinAttemptID != f.join {
@@ -176,8 +179,12 @@ func (f *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		}
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
+		if m.Session == 0 {
+			return nil
+		}
 		// Accept this even from an earlier leader: the generation ensures that only an older connection is closed.
-		return SessionMoved{m.Session, m.Generation}
+		f.lastMove = SessionMoved{m.Session, m.Generation}
+		return f.lastMove
 	}
 	return nil
 }

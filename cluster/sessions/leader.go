@@ -28,6 +28,9 @@ type Leader struct {
 	// deferred queues the events that arrive before the existing sessions are loaded.
 	deferred      []deferredEvent
 	wallClockBase int64 // wall-clock time at monotonic time 0, in Unix milliseconds
+
+	held   []heldResumption
+	echoes map[wire.ServerID]peermsg.JoinAttemptID // the learners that echo notices of moves
 }
 
 // Learners are the servers that follow a leader. Package zab's Leader implements this.
@@ -105,7 +108,7 @@ func (Send) effect()         {}
 
 // NewLeader returns the session manager for one tenure of a leader.
 func NewLeader(self wire.ServerID, learners Learners) *Leader {
-	return &Leader{self: self, learners: learners}
+	return &Leader{self: self, learners: learners, echoes: make(map[wire.ServerID]peermsg.JoinAttemptID)}
 }
 
 // IsInitialized reports whether the existing sessions have been loaded, so that requests are no longer queued.
@@ -118,12 +121,16 @@ type SessionList struct {
 	AttachedSessions []peermsg.AttachedSession // connections of the leader's own server
 	TickInterval     time.Duration             // how often Tick is called
 	WallMillis       int64                     // wall-clock time in milliseconds since 1970
+	// Previous has the deadlines from when this server last led, or is nil. Outage is the time since then.
+	Previous *Deadlines
+	Outage   time.Duration
 }
 
 // Initialize builds the session table from the existing sessions, and handles the queued events. It registers the learners'
 // connections before it handles their messages, so that writes from stale connections are dropped.
 func (l *Leader) Initialize(p SessionList, now time.Duration, effects []Effect) []Effect {
 	l.table = New(p.Epoch, p.Sessions, p.TickInterval, now, TimeoutSlack)
+	l.table.inherit(p.Previous, p.Outage, now)
 	l.wallClockBase = p.WallMillis - now.Milliseconds()
 	for _, a := range p.AttachedSessions {
 		l.table.RegisterConnection(a, now)
@@ -154,6 +161,7 @@ func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects
 		l.deferred = append(l.deferred, deferredEvent{joined: j})
 		return effects
 	}
+	effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinAttemptID: j.JoinID}}) // see moves.go
 	for _, a := range j.AttachedSessions {
 		if g, present := l.table.RegisterConnection(a, now); !present {
 			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinAttemptID: j.JoinID, Session: a.Session, Generation: g}})
@@ -184,6 +192,8 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 		return l.attachSession(t, now, effects)
 	case *peermsg.SyncRequest:
 		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinAttemptID, syncID: q.RequestID}})
+	case *peermsg.SessionMovedNotice:
+		return l.onEcho(from, q, effects)
 	case *peermsg.TouchSessions:
 		for _, id := range q.Sessions {
 			l.table.Touch(id, now)
@@ -216,6 +226,12 @@ func (l *Leader) filterWritesOf(server wire.ServerID, join peermsg.JoinAttemptID
 		}
 		passed = append(passed, requests[i])
 	}
+	if len(passed) > 0 {
+		l.table.markSole(passed[0].Session, passed[0].SessionGeneration)
+		// Package recipe takes a committed write as proof that the leader has counted earlier pings. Those that a server has
+		// answered without a leader may arrive after the write.
+		l.table.Touch(passed[0].Session, now)
+	}
 	return passed
 }
 
@@ -235,20 +251,23 @@ func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []E
 	if !l.serves(t.from, t.join) {
 		return effects
 	}
+	effects = l.releaseIf(func(h heldResumption) bool { return h.reply.Session == q.Session }, false, effects) // ahead of the new notices
+	previous := l.table.attachments[q.Session]
 	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wallClockBase+now.Milliseconds())
 	l.table.noteServer(id, t.from, t.join)
 	fresh := q.Session == 0
-	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinAttemptID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
+	reply := &peermsg.OpenSessionReply{JoinAttemptID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}
 	switch {
 	case id == 0:
-		return effects
+		return append(effects, Send{t.from, reply})
 	case fresh:
+		l.table.markSole(id, g)
 		password := q.Password
 		if l.Password != nil {
 			password = l.Password(id)
 		}
 		create := NewInternalRecord(id, g, &wire.CreateSession{Timeout: q.Timeout, Password: password})
-		return append(effects, Propose{&peermsg.SubmitRequest{Requests: []schema.Record{create}}})
+		return append(effects, Send{t.from, reply}, Propose{&peermsg.SubmitRequest{Requests: []schema.Record{create}}})
 	case t.from != l.self:
 		effects = append(effects, Send{l.self, &peermsg.SessionMovedNotice{Session: id, Generation: g}})
 	}
@@ -258,7 +277,7 @@ func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []E
 			notices = append(notices, Send{peer, &peermsg.SessionMovedNotice{JoinAttemptID: join, Session: id, Generation: g}})
 		}
 	})
-	return append(effects, notices...)
+	return l.answerResumption(heldResumption{to: t.from, reply: reply, previous: previous, until: now + maxHold(q.Timeout)}, append(effects, notices...))
 }
 
 // RaiseClusterVersion enables local sessions in an idle ensemble. Servers learn the cluster version from the last
@@ -289,7 +308,9 @@ func (l *Leader) Tick(now time.Duration) []wire.SessionID {
 	if l.table == nil || !l.learners.QuorumIsServing() {
 		return nil
 	}
-	return l.table.Tick(now)
+	expired := l.table.Tick(now)
+	l.table.rememberExpiries(expired, now)
+	return expired
 }
 
 // ExpiryTimes returns when the sessions expire if their clients stay silent, in milliseconds since 1970. It returns nil

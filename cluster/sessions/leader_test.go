@@ -53,6 +53,10 @@ func check(t *testing.T, what string, got []Effect, want ...Effect) {
 	}
 }
 
+func echoRequest(to wire.ServerID, join peermsg.JoinAttemptID) Effect {
+	return Send{to, &peermsg.SessionMovedNotice{JoinAttemptID: join}}
+}
+
 // TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came in startup keep their order, and the
 // learners' connections are noted first.
 func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
@@ -68,7 +72,7 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 		t.Errorf("sessions %v expired before they were loaded", expired)
 	}
 	check(t, "then", l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
-		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, syncID: 9}}, Propose{left})
+		echoRequest(2, 20), Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, syncID: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
 		t.Errorf("%d writes of the current connection and %d of an earlier one passed, want 1 and 0", len(first.Requests), len(left.Requests))
 	}
@@ -84,9 +88,9 @@ func TestLeader_ResumingASessionNeedsAQuorum(t *testing.T) {
 	check(t, "at first", asked, VerifyLeader{ticket})
 	const g = 1<<32 + 1
 	check(t, "once a quorum has confirmed the leader", l.OnLeaderVerified(ticket, 0, 0, nil),
-		Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5, Session: 7, Generation: g}},
 		Send{1, &peermsg.SessionMovedNotice{Session: 7, Generation: g}},
-		Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 30, Session: 7, Generation: g}})
+		Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 30, Session: 7, Generation: g}},
+		Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5, Session: 7, Generation: g}})
 }
 
 // TestLeader_IgnoresEarlierJoinAttempt: requests that a learner sent before it joined again get no answer.

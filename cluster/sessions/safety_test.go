@@ -17,9 +17,9 @@ func TestLeader_ClosesAStaleConnectionOfAJoiningLearner(t *testing.T) {
 	join := func(peer wire.ServerID, g schema.SessionGeneration) []Effect {
 		return l.OnLearnerJoined(zab.LearnerJoined{Peer: peer, JoinID: 9, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: g}}}, 0, nil)
 	}
-	check(t, "the current connection", join(2, 5))
-	check(t, "the same one, after its server has joined again", join(2, 5))
-	check(t, "an earlier one", join(3, 4), Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 9, Session: 7, Generation: 5}})
+	check(t, "the current connection", join(2, 5), echoRequest(2, 9))
+	check(t, "the same one, after its server has joined again", join(2, 5), echoRequest(2, 9))
+	check(t, "an earlier one", join(3, 4), echoRequest(3, 9), Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 9, Session: 7, Generation: 5}})
 	for now := time.Duration(0); now < 4*time.Second; now += 100 * time.Millisecond {
 		if expired := l.Tick(now); len(expired) > 0 {
 			t.Fatalf("a connection that reports no timeout has made its session expire after %v, want 4 s", now)

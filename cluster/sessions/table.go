@@ -1,5 +1,6 @@
 // Package sessions decides which connection owns a session, and when the session expires. The leader keeps both in
-// memory only. A new leader collects the servers' connections and restarts every session's timeout.
+// memory only. A new leader collects the servers' connections and restarts every session's timeout, unless it
+// was the previous leader too (deadlines.go).
 //
 // Each time a client connects to its session, the connection gets a generation: a fencing token made of an epoch and a
 // counter. Only writes from the connection with the highest generation are proposed. So a write that was in flight when
@@ -32,6 +33,7 @@ import (
 type Table struct {
 	// Invariant: each connection of a session has a higher generation than the session's earlier connections.
 
+	epoch   wire.Epoch
 	tracker *expiry.Tracker
 	slack   func(timeout time.Duration) time.Duration
 	// Invariant: the generation recorded for a session never decreases, and writes with a lower generation are
@@ -40,8 +42,9 @@ type Table struct {
 	lastGeneration schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
 	next           map[uint8]wire.SessionID                    // the next session id for each server id byte
 
-	attachments map[wire.SessionID]attachment
-	justExpired map[wire.SessionID]Expired // the sessions that removeEnded has last removed
+	attachments    map[wire.SessionID]attachment
+	justExpired    map[wire.SessionID]Expired // the sessions that removeEnded has last removed
+	recentExpiries []recentExpiry             // oldest first
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
@@ -58,6 +61,7 @@ func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duratio
 
 // EnterEpoch makes later generations start from epoch e, so that they exceed all those of earlier epochs.
 func (t *Table) EnterEpoch(e wire.Epoch) {
+	t.epoch = e
 	t.lastGeneration = max(t.lastGeneration, schema.SessionGeneration(uint64(e)<<32))
 }
 
@@ -73,6 +77,8 @@ func (t *Table) RegisterConnection(a peermsg.AttachedSession, now time.Duration)
 	switch have := t.generations[a.Session]; {
 	case have > a.Generation:
 		return have, false
+	case have == a.Generation: // a restart at each rejoin would keep the session of a frozen client alive
+		return have, true
 	case !t.tracker.Has(a.Session):
 		return a.Generation, true // the session has ended; the server will learn that from the log
 	}

@@ -8,10 +8,11 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// A retiring leader drops the writes that reach it, and their clients are disconnected because the outcome is unknown to
-// their server. So before a planned step-down, the leader has every server hold new writes for the next leader, and
-// keeps proposing until all have confirmed that they forward no more. Safety does not depend on the pause: until it
-// retires, the leader is an ordinary leader, and a held write has never been sent.
+// A retiring leader drops the writes that reach it. A server of this release resubmits them to the next leader, but one of
+// release 0.11.0 or earlier disconnects their clients. So before a planned step-down, the leader has those servers hold new
+// writes for the next leader, and keeps proposing until all have confirmed that they forward no more. Cluster versions do not
+// tell the releases apart, so all learners are asked, and those that resubmit confirm at once. Safety does not depend on the
+// pause: until it retires, the leader is an ordinary leader, and a held write has never been sent.
 //
 // The pause leaves no trace in the log, so it does not wait for a cluster version: the leader asks every learner whose
 // release understands PauseWrites. A learner of an earlier release keeps forwarding writes until the leader retires.
@@ -22,13 +23,12 @@ import (
 // pauseTimeout is how long a leader waits for all servers to confirm the pause.
 const pauseTimeout = 500 * time.Millisecond
 
-// PauseClients makes this server's connections hold new writes until the role has ended; answered by ClientsPaused.
+// PauseClients announces the pause to the driver, which answers with ClientsPaused.
 type PauseClients struct{}
 
 func (PauseClients) effect() {}
 
-// ClientsPaused says that all writes that this server's connections sent before the pause have been submitted or
-// forwarded.
+// ClientsPaused says that the driver has submitted or forwarded the writes that it had before the pause.
 type ClientsPaused struct{}
 
 func (ClientsPaused) event() {}
@@ -37,7 +37,7 @@ func (ClientsPaused) event() {}
 type stepDownPause struct {
 	started    bool
 	deadline   time.Duration
-	selfPaused bool   // this server's own connections have paused
+	selfPaused bool   // this server's driver has sent ClientsPaused
 	timedOut   bool   // the leader has stepped down before all servers confirmed the pause
 	lastRound  uint64 // the heartbeat round that confirms delivery of the last commit; 0 before it starts
 }

@@ -312,9 +312,9 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		switch n := l.learners[id]; {
 		case n == nil:
 		case n.isSilent(l.now, l.o.SyncTimeout):
-			why = "the follower did not answer in time (syncLimit)"
+			why = "the follower did not answer in time " + peermsg.LagSuffix
 		case n.isLate(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
-			why = "the follower is too far behind (syncLimit)"
+			why = "the follower is too far behind " + peermsg.LagSuffix
 		}
 		if why == "" {
 			continue

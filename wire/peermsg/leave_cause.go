@@ -53,6 +53,12 @@ func NewLeave(attempt JoinAttemptID, cause LeaveCause, reason string) *Leave {
 	return &Leave{JoinAttemptID: attempt, Reason: reason}
 }
 
+// LagSuffix ends the reason with which a leader of any release dismisses a learner that lags by syncLimit.
+const LagSuffix = "(syncLimit)"
+
+// IsForLag reports whether the leader dismisses the learner because it cannot keep up.
+func (m *Leave) IsForLag() bool { return strings.HasSuffix(m.Reason, LagSuffix) }
+
 // Cause decodes the cause of a Leave from any release. No other code may interpret Reason.
 func (m *Leave) Cause() LeaveCause {
 	for _, t := range leaveTokens {

@@ -329,7 +329,7 @@ type (
 		Sessions      []wire.SessionID
 	}
 	// SessionMovedNotice tells a server that a session has reconnected to another server. The session's new generation
-	// number fences the old connection.
+	// number fences the old connection. A learner echoes it if the leader asks for that: see package sessions.
 	SessionMovedNotice struct {
 		JoinAttemptID JoinAttemptID
 		Session       wire.SessionID

@@ -62,6 +62,7 @@ type Follower struct {
 	receiving        *snapshotReceipt
 	backlog          *backlogWait // not nil between zab.Serve and role.Serving
 	commitPoint      role.CommitPoint
+	lagged           bool // the leader has dismissed this server for its lag
 }
 
 // New returns the follower actor.
@@ -259,7 +260,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 		f.awaitBacklog(c, backlogWait{epoch: x.Epoch})
 	case zab.RoleEnded:
 		f.backlog = nil
-		m := &role.Ended{Role: c.Self(), Cause: x.Cause, Reason: x.Reason, NeedSnapshot: x.NeedSnapshot, Halt: x.Halt,
+		m := &role.Ended{Role: c.Self(), Cause: x.Cause, Reason: x.Reason, NeedSnapshot: x.NeedSnapshot, Halt: x.Halt, Lagged: f.lagged,
 			CarryOver: f.o.Position.RetainedState(), CreatedSessions: f.clients.End()}
 		if f.zab != nil {
 			m.CarryOver = f.zab.RetainedState()
@@ -295,11 +296,19 @@ func (f *Follower) onReceived(c actor.Context, m *role.Received) {
 		return
 	}
 	switch q := m.Message.(type) {
-	case *peermsg.OpenSessionReply, *peermsg.SyncReply, *peermsg.SessionMovedNotice:
+	case *peermsg.OpenSessionReply, *peermsg.SyncReply:
 		f.clients.ForwardAnswer(c, q)
+	case *peermsg.SessionMovedNotice:
+		f.clients.ForwardAnswer(c, q)
+		if echo := f.clients.Echo(q); echo != nil {
+			f.send(c, echo)
+		}
 	case *peermsg.SnapshotBegin:
 		f.step(c, zab.Received{From: m.From, Message: q, Now: f.now()})
 		f.onTransferBegin(c, q)
+	case *peermsg.Leave:
+		f.lagged = q.JoinAttemptID == f.o.Zab.JoinID && q.IsForLag()
+		f.step(c, zab.Received{From: m.From, Message: q, Now: f.now()})
 	case *peermsg.SnapshotChunk:
 		f.onTransferChunk(c, q)
 	default:

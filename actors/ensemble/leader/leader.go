@@ -32,6 +32,7 @@ import (
 type Options struct {
 	Zab                    zab.Options
 	Position               zab.Position
+	Deadlines              role.Deadlines // from when this server last led
 	Senders                *role.Senders
 	Links                  Links // nil for a standalone server
 	Log, Tree              *actor.PID
@@ -170,6 +171,7 @@ func (l *Leader) Receive(c actor.Context) {
 	case *role.PeerDisconnected:
 		l.stopSending(m.Peer)
 		l.step(c, zab.PeerDisconnected{Peer: m.Peer})
+		l.performSessions(c, l.sessions.ReleaseOverdueResumptions(l.now()))
 		l.o.OnStats(l.zab.Stats())
 	case *SetRecordFlags:
 		l.o.Zab.Flags = m.Flags
@@ -321,7 +323,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.ended = true
 		l.outbox.Flush() // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Cause: f.Cause, Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt,
-			SuspendCandidacy: f.SuspendCandidacy, CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End()})
+			SuspendCandidacy: f.SuspendCandidacy, CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End(),
+			Deadlines: role.Deadlines{Sessions: l.sessions.Deadlines(l.now()), TakenAt: time.Now()}})
 	case zab.TruncateLog, zab.SendDigest, zab.SaveTail, zab.LogDiverged:
 		panic(fmt.Sprintf("the leader cannot perform a follower's effect %T", f))
 	}
@@ -340,7 +343,8 @@ func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions,
 		AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
-		WallMillis: inject.ServerTime(c).UnixMilli()}, l.now(), nil)
+		WallMillis: inject.ServerTime(c).UnixMilli(), Previous: l.o.Deadlines.Sessions, Outage: time.Since(l.o.Deadlines.TakenAt)}, l.now(), nil)
+	l.o.Deadlines = role.Deadlines{}
 	l.sendAfter(c, coalesce.Round(digestCheckInterval), probeDue{})
 	if l.o.ContainerCheckInterval > 0 {
 		l.sendAfter(c, l.o.ContainerCheckInterval, sweepDue{})
@@ -366,6 +370,7 @@ func (l *Leader) onTick(c actor.Context) {
 	l.o.OnStats(l.zab.Stats())
 	l.watchUpgrade()
 	l.performSessions(c, l.sessions.RaiseClusterVersion(nil))
+	l.performSessions(c, l.sessions.ReleaseOverdueResumptions(l.now()))
 	l.clients.Tick(c)
 	l.closeExpired(c, l.sessions.Tick(l.now()))
 }

@@ -25,7 +25,7 @@ func (l *Leader) onReceived(c actor.Context, m *role.Received) {
 	case *peermsg.SyncRequest:
 		l.scheduleSync(c, queuedRequest{m.From, q})
 		return
-	case *peermsg.OpenSessionRequest, *peermsg.TouchSessions:
+	case *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SessionMovedNotice:
 		l.onRequest(c, m.From, q)
 		return
 	case *peermsg.ApplyLatency:

@@ -77,6 +77,7 @@ type Peer struct {
 	unavailableSince  time.Time                   // when this server stopped serving, or started; zero while it serves
 	divergence        string                      // how this server's log has diverged from the ensemble's; "" if it has not
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
+	deadlines         role.Deadlines              // from when this server last led; dropped once it serves again
 	clientWait        node.ClientWait
 	started           time.Time
 	bootstrapState

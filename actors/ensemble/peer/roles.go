@@ -66,6 +66,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 		o.Position = p.position
 		o.Senders = p.senders
 		o.Zab.Flags = p.recordFlags()
+		o.Deadlines = p.deadlines
 		p.role = p.spawn(c, "leader", func() actor.Actor { return leader.New(o) })
 	} else {
 		o := p.o.Follower
@@ -109,6 +110,7 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 		c.Send(p.role, &clients.OwnLocalSessions{Sessions: p.o.LocalSessions})
 	}
 	p.divergence = ""
+	p.deadlines = role.Deadlines{}
 	mode := p.mode()
 	p.o.OnRoleChange(mode)
 	if f.FirstOfLeadership {
@@ -194,7 +196,13 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 	p.role = nil
 	p.route.Store(nil)
 	p.position.RestoreRetainedState(m.CarryOver)
+	if m.Deadlines.Sessions != nil {
+		p.deadlines = m.Deadlines
+	}
 	p.offlineSessions = append(p.offlineSessions, m.CreatedSessions...)
 	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Cause: m.Cause, Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt,
 		SuspendCandidacy: m.SuspendCandidacy}))
+	if m.Lagged {
+		c.Send(c.Parent(), &role.TurnAwayClients{})
+	}
 }

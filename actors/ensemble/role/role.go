@@ -5,8 +5,11 @@
 package role
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -54,7 +57,9 @@ type (
 		NeedSnapshot     bool // this server's tree has to be replaced
 		Halt             bool // stop serving: there is a digest mismatch, and no quorum has the same tree
 		SuspendCandidacy bool // this server should stay out of elections for a while
+		Lagged           bool // the leader has dismissed this server, whose reads are already syncLimit old
 		CarryOver        zab.RetainedState
+		Deadlines        Deadlines
 		// CreatedSessions lists the sessions whose createSession was committed before the role had received the table
 		// of local sessions. The peer later marks them as global in that table.
 		CreatedSessions []wire.SessionID
@@ -82,6 +87,12 @@ type (
 	// actors have stopped using the current state.
 	SnapshotReceived struct{ Finish func() error }
 )
+
+// Deadlines are a leader's session timeouts as of the end of its role. They are the zero value for any other role.
+type Deadlines struct {
+	Sessions *sessions.Deadlines
+	TakenAt  time.Time
+}
 
 // ServerIDsForLog converts server ids to int64 for log fields.
 func ServerIDsForLog(ids []wire.ServerID) []int64 {

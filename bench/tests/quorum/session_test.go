@@ -90,12 +90,14 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 }
 
-// TestSession_PartitionedServerDisconnectsClients: a partitioned server disconnects its idle clients soon, regardless
-// of their session timeout, and they resume elsewhere.
+// TestSession_PartitionedServerDisconnectsClients: a partitioned server disconnects its idle clients after syncLimit, however
+// long their session timeout is, and they resume elsewhere.
 func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
+	spec := mesh.Spec{Partitionable: true}
+	spec.Config = []string{"syncLimit=2"}
+	e := start(t, withDefaultPeerTimeout(spec))
 	leader := e.leader()
 	cut := []int{leader}
 	if servertest.LongTestsEnabled() {

@@ -16,23 +16,33 @@ import (
 //
 // So a connection that resumes a session first writes a claim, a record that changes nothing, and its reads wait behind
 // that. Every server that applies the claim ends the session's older connection, before that connection can catch up with
-// a later leader.
+// a later leader. If the leader knows that the older connections are closed, a barrier takes the place of the claim, and
+// consumes no zxid.
 
 // sharesSessions reports whether other Troupe servers may have a connection of the client's session.
 func (c *Conn) sharesSessions() bool { return c.lease != nil && !c.leader.IsZooKeeper }
 
-// claimSession orders a resumed session's requests behind all writes of its earlier connections that will ever be applied.
-func (c *Conn) claimSession(do []Effect) []Effect {
-	var b batch
-	switch {
-	case c.readOnly, c.leader.IsZooKeeper:
-	case c.sharesSessions() && !c.isLocalSession:
-		claim := schema.NewSessionClaim(c.session, c.generation)
-		claim.Auth = c.identities
-		c.propose(claim, &b)
-	default: // this server has ended the earlier connection, whose writes may still be in flight
-		c.awaitLeader(&responder.Sync{Conn: c.id, Barrier: true}, &b)
+// takeOverSession orders a resumed session's requests behind all writes of its earlier connections that will ever be applied.
+func (c *Conn) takeOverSession(isSole bool, do []Effect) []Effect {
+	if c.readOnly || c.leader.IsZooKeeper {
+		return do
 	}
+	mayBeElsewhere := c.sharesSessions() && !c.isLocalSession
+	if mayBeElsewhere && !isSole {
+		return c.claimSession(do)
+	}
+	c.reliesOnLeader = mayBeElsewhere
+	var b batch
+	c.awaitLeader(&responder.Sync{Conn: c.id, Barrier: true}, &b) // the earlier connection's writes may still be in flight
+	return b.send(c, do)
+}
+
+func (c *Conn) claimSession(do []Effect) []Effect {
+	c.reliesOnLeader = false
+	claim := schema.NewSessionClaim(c.session, c.generation)
+	claim.Auth = c.identities
+	var b batch
+	c.propose(claim, &b)
 	return b.send(c, do)
 }
 
@@ -40,7 +50,8 @@ func (c *Conn) claimSession(do []Effect) []Effect {
 // learn here that the session has expired, and will go on with a new one.
 func (c *Conn) abandonLocalSession(do []Effect) []Effect {
 	q := c.connectRequest
-	if !c.sharesSessions() || !sessions.MayBeLocal(q.Session) || len(q.Password) > wire.PasswordSize {
+	mayBeLocal := c.limits.LocalSessions && sessions.MayBeLocal(q.Session) && len(q.Password) <= wire.PasswordSize
+	if !c.sharesSessions() || !mayBeLocal {
 		return do
 	}
 	notice := schema.NewAbandonedSession(q.Session, q.Password)

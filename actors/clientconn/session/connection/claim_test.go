@@ -22,11 +22,12 @@ func reconnecting(t *testing.T, id wire.SessionID, inEnsemble bool, leader sessi
 func TestClaim_ReadsOfAResumedSessionWaitForItsEarlierWrites(t *testing.T) {
 	const attached = "session 7 for 2000 ms"
 	for name, c := range map[string]struct {
-		inEnsemble, isLocal bool
-		leader              sessions.LeaderInfo
-		want                []string
+		inEnsemble, isLocal, isSole bool
+		leader                      sessions.LeaderInfo
+		want                        []string
 	}{
 		"in an ensemble":           {inEnsemble: true, want: []string{attached, "order 0", "tree 1 after 1 as 1"}},
+		"after a confirmed move":   {inEnsemble: true, isSole: true, want: []string{attached, "sync 0"}},
 		"a local session":          {inEnsemble: true, isLocal: true, want: []string{attached, "sync 0"}},
 		"a standalone server":      {want: []string{attached, "sync 0"}},
 		"under a ZooKeeper leader": {inEnsemble: true, leader: sessions.LeaderInfo{IsZooKeeper: true}, want: []string{attached, "tree 1 after 0 as 1"}},
@@ -34,7 +35,7 @@ func TestClaim_ReadsOfAResumedSessionWaitForItsEarlierWrites(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := reconnecting(t, 7, c.inEnsemble, c.leader)
 			r.OnSessionVerified(&responder.ConnectResult{}, nil)
-			r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 3, IsLocalSession: c.isLocal}, nil)
+			r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 3, IsLocalSession: c.isLocal, IsSole: c.isSole}, nil)
 			r.ask(1, read)
 			r.expect(c.want...)
 		})
@@ -52,22 +53,30 @@ func TestClaim_IsResubmitted(t *testing.T) {
 	}
 }
 
-func TestClaim_ALocalSessionOfAnotherServerIsAbandonedBeforeItsClientIsTold(t *testing.T) {
-	notFound := &responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}
-	for _, hasLocalSessions := range []bool{false, true} {
-		r := reconnecting(t, 1<<15, true, sessions.LeaderInfo{})
-		r.limits.LocalSessions = hasLocalSessions
-		r.do = r.OnSessionVerified(notFound, nil)
-		if hasLocalSessions {
-			r.do = r.OnSessionRefused(nil)
-		}
-		if notice := r.do[0].(*sessions.Submit).Requests[0]; !notice.AbandonsSession([]byte("secret")) || notice.AbandonsSession([]byte("guess")) {
-			t.Errorf("got %+v, want a notice with the client's password", notice)
-		}
-		r.expect("order 0", "recheck 32768")
+func TestClaim_FollowsIfTheLeaderIsLostBeforeTheBarrier(t *testing.T) {
+	for answered, want := range [][]string{{"order 0", "sync 0"}, nil} {
+		r := reconnecting(t, 7, true, sessions.LeaderInfo{})
+		r.OnSessionVerified(&responder.ConnectResult{}, nil)
+		r.AttachSession(&responder.Attached{Session: 7, Generation: 3, IsSole: true}, nil)
+		r.OnSyncsAnswered(answered, nil)
+		r.loseLeader()
+		r.findLeader(0)
+		r.expect(want...)
 	}
+}
 
-	r := reconnecting(t, 7, true, sessions.LeaderInfo{}) // an expired global session costs no record
-	r.do = r.OnSessionVerified(notFound, nil)
-	r.expect("recheck 7")
+func TestClaim_ALocalSessionOfAnotherServerIsAbandonedBeforeItsClientIsTold(t *testing.T) {
+	refused := func(id wire.SessionID) *harness {
+		r := reconnecting(t, id, true, sessions.LeaderInfo{})
+		r.limits.LocalSessions = true
+		r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, nil)
+		r.do = r.OnSessionRefused(nil)
+		return r
+	}
+	r := refused(1 << 15)
+	if notice := r.do[0].(*sessions.Submit).Requests[0]; !notice.AbandonsSession([]byte("secret")) || notice.AbandonsSession([]byte("guess")) {
+		t.Errorf("got %+v, want a notice with the client's password", notice)
+	}
+	r.expect("order 0", "recheck 32768")
+	refused(7).expect("recheck 7") // an expired global session costs no record
 }

@@ -79,10 +79,11 @@ type Conn struct {
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
 
-	leader      sessions.LeaderInfo
-	leaderState leaderState
-	round       int // counts the changes of leaderState, so that stale timers and answers are ignored
-	writes      unansweredWrites
+	leader         sessions.LeaderInfo
+	leaderState    leaderState
+	round          int  // counts the changes of leaderState, so that stale timers and answers are ignored
+	reliesOnLeader bool // the session was resumed without a claim, and the barrier is still pending
+	writes         unansweredWrites
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.
@@ -164,10 +165,8 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 		return c.requestSession(false, do)
 	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.requestSession(true, do)
-	case c.state == VerifyingSession && v.ConnectVerdict == responder.WrongPassword:
-		return c.revalidate(ReverifyingAfterSync, do)
 	case c.state == VerifyingSession:
-		return c.revalidate(ReverifyingAfterSync, c.abandonLocalSession(do))
+		return c.revalidate(ReverifyingAfterSync, do)
 	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.resumeLocalSession(do)
 	case v.ConnectVerdict == responder.ClientAhead:
@@ -244,7 +243,7 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
 	if c.connectRequest.Session != 0 {
-		do = c.claimSession(do)
+		do = c.takeOverSession(m.IsSole, do)
 	}
 	c.connectRequest = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)

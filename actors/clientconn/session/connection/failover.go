@@ -105,6 +105,9 @@ func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
 	}
 	c.leaderState = hasLeader
 	do = c.resubmit(do)
+	if c.reliesOnLeader { // the lost leader's proof may have rested on a record that was never committed
+		do = c.claimSession(do)
+	}
 	for _, p := range c.pending {
 		do = append(do, p)
 	}
@@ -116,6 +119,7 @@ func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 	if syncs == 0 {
 		return do
 	}
+	c.reliesOnLeader = false
 	c.pending = c.pending[syncs:]
 	if len(c.pending) == 0 {
 		c.pending = nil

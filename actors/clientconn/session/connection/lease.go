@@ -9,7 +9,7 @@ import (
 // The reasons for closing a connection whose lease has expired.
 const (
 	ClientSilent Reason = "connection closed: the client has been silent for nearly its session timeout"
-	leaderSilent Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
+	LeaderSilent Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
 )
 
 // WhyExpired returns the reason for closing a connection whose lease has expired.
@@ -17,7 +17,7 @@ func WhyExpired(l *sessions.Lease) Reason {
 	if l.ClientWasSilent() {
 		return ClientSilent
 	}
-	return leaderSilent
+	return LeaderSilent
 }
 
 // UseLease makes the connection hold a lease once it has a global session. It must precede Connect.

@@ -70,9 +70,9 @@ func TestConn_NamesWhoWasSilentWhenTheLeaseExpires(t *testing.T) {
 		"the client pauses":                {confirmed: []time.Duration{1000 * ms}, want: ClientSilent},
 		"the client pauses after a burst":  {confirmed: []time.Duration{1000 * ms}, unconfirmed: []time.Duration{1100 * ms}, want: ClientSilent},
 		"the client wakes up too late":     {unconfirmed: []time.Duration{3740 * ms, 4500 * ms}, want: ClientSilent},
-		"the leader does not answer":       {unconfirmed: []time.Duration{1333 * ms, 2666 * ms, 4000 * ms}, want: leaderSilent},
-		"a library pings after two thirds": {unconfirmed: []time.Duration{2700 * ms}, want: leaderSilent},
-		"there is no leader":               {unconfirmed: []time.Duration{1333 * ms}, leaderLost: true, want: leaderSilent},
+		"the leader does not answer":       {unconfirmed: []time.Duration{1333 * ms, 2666 * ms, 4000 * ms}, want: LeaderSilent},
+		"a library pings after two thirds": {unconfirmed: []time.Duration{2700 * ms}, want: LeaderSilent},
+		"there is no leader":               {unconfirmed: []time.Duration{1333 * ms}, leaderLost: true, want: LeaderSilent},
 	} {
 		r := leased(t, false)
 		for _, at := range c.confirmed {

@@ -84,6 +84,9 @@ func (c *Conn) resubmit(do []Effect) []Effect {
 	return append(do, &sessions.Submit{Requests: slices.Clone(c.writes.retained)})
 }
 
+// HasUnansweredWrites reports whether the connection has submitted a write that the tree has not applied.
+func (c *Conn) HasUnansweredWrites() bool { return c.writes.count > 0 }
+
 // OnWritesAnswered releases the oldest n unanswered writes, which the tree has applied.
 func (c *Conn) OnWritesAnswered(n int) {
 	if n > 0 {

@@ -29,6 +29,7 @@ type (
 		TimeoutMillis int32 // session timeout, in milliseconds
 		Auth          []wire.ID
 		IsNew         bool // the session is new
+		IsSole        bool // passed on to Attached
 		// Password is the password of a local session; nil for a global session, whose password is in the tree.
 		Password []byte
 	}
@@ -132,6 +133,7 @@ type (
 		Timeout        int32
 		Password       []byte
 		IsLocalSession bool  // the session is local: no other server knows it
+		IsSole         bool  // the leader knows that the resumed session has no other connection
 		ClusterVersion uint8 // the active cluster version
 	}
 	// Deliver contains replies and watch events for the client, in order. AnsweredSyncs is the number of

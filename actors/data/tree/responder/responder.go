@@ -111,6 +111,7 @@ func (c *Responder) Attach(m *Attach) {
 	switch {
 	case ok:
 		c.table.markAttached(cn, s)
+		cn.sendAttached.IsSole = m.IsSole
 	case !m.IsNew:
 		c.table.endConn(cn, EndSessionExpired, "session expired while it was being resumed")
 		cn.ended.Expired = true

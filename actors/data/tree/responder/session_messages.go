@@ -36,7 +36,7 @@ func MessageFor(answer sessions.Answer) any {
 	switch a := answer.(type) {
 	case sessions.Attach:
 		return &Attach{Conn: watch.ConnID(a.Conn), Session: a.Session, Generation: a.Generation, TimeoutMillis: a.TimeoutMillis, Auth: a.Auth,
-			IsNew: a.IsNew, Password: a.LocalPassword}
+			IsNew: a.IsNew, IsSole: a.IsSole, Password: a.LocalPassword}
 	case sessions.RefuseSession:
 		return &RefuseSession{Conn: watch.ConnID(a.Conn)}
 	case sessions.Redirect:

@@ -1,0 +1,54 @@
+package sim
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"troupe/bench/servers/servertest"
+)
+
+func (c *ResubmissionCounts) add(o ResubmissionCounts) {
+	c.All += o.All
+	c.Repeated += o.Repeated
+	c.LocalSession += o.LocalSession
+	c.ByObserver += o.ByObserver
+	c.FiveVoters += o.FiveVoters
+	c.ToPreviousRelease += o.ToPreviousRelease
+}
+
+// TestSim_ClientsDoNotNoticeInterruptions also checks that the long form has resubmitted writes under all circumstances.
+func TestSim_ClientsDoNotNoticeInterruptions(t *testing.T) {
+	sum := runScenario(t, Interruptions, 40)
+	if sum.Resubmissions.All == 0 {
+		t.Error("no write was resubmitted")
+	}
+	if !servertest.LongTestsEnabled() {
+		return
+	}
+	for field, count := range reflect.ValueOf(sum.Resubmissions).Fields() {
+		if count.IsZero() {
+			t.Errorf("no resubmission counts as %s", field.Name)
+		}
+	}
+	if sum.SnapshotTransfers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 || sum.UpgradedSessions == 0 {
+		t.Errorf("some kinds of events never occurred: %+v", sum)
+	}
+}
+
+func TestSim_ValuesRevealDoubledLateAndReorderedWrites(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	for bug, symptom := range map[PlantedBug]string{ResubmitAppliedWrites: "is doubled", IgnoreSessionClaims: "is late",
+		IgnoreAbandonedSessions: "is late", ResubmitInReverse: "is reordered"} {
+		t.Run(bug.String(), func(t *testing.T) {
+			for i := range 300 {
+				o := runFor(bug, int(detectedBy[bug].Seed)+i)
+				if _, err := Run(o); err != nil && strings.Contains(err.Error(), symptom) {
+					t.Logf("seed %d: %v", o.Seed, err)
+					return
+				}
+			}
+			t.Errorf("no run reports that a write %s", symptom)
+		})
+	}
+}

@@ -1,0 +1,70 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// turnedAwayAfter returns when server 1, which has lost its leader at time 0, turns its clients away, or -1. change is called
+// every second.
+func turnedAwayAfter(t *testing.T, end zab.RoleEnded, change func(m *Machine, now time.Duration)) time.Duration {
+	m := New(Options{Self: 1})
+	m.Elected(0, 3)
+	m.OnRoleServing()
+	w := ClientWait{PeerTimeout: time.Second}
+	m.RoleEnded(end)
+	for now := time.Duration(0); now < time.Minute; now += time.Second {
+		change(m, now)
+		if w.TurnsAway(m, now) {
+			if w.TurnsAway(m, now) {
+				t.Error("the clients are turned away twice")
+			}
+			return now
+		}
+	}
+	return -1
+}
+
+func TestClientWait_EndsEarlyOnlyIfTheServerCannotRejoin(t *testing.T) {
+	const s, never = time.Second, -1
+	follows := &peermsg.Notification{State: peermsg.Following, Leader: 3}
+	leads := &peermsg.Notification{State: peermsg.Leading, Leader: 3}
+	looks := &peermsg.Notification{State: peermsg.Looking, Leader: 3}
+	type peers = map[wire.ServerID]*peermsg.Notification
+	for name, c := range map[string]struct {
+		end          zab.RoleEnded
+		peers, later peers // later applies from the third second on
+		joins        bool
+		attempts     int
+		want         time.Duration
+	}{
+		"no server is reachable":         {want: never},
+		"the others have no leader":      {peers: peers{2: looks}, want: never},
+		"a peer notices the loss late":   {peers: peers{2: follows}, later: peers{2: looks}, want: never},
+		"the leader is unreachable":      {peers: peers{2: follows}, want: 3 * s},
+		"the others elect a leader":      {peers: peers{2: looks}, later: peers{2: follows}, want: 5 * s},
+		"the server catches up":          {peers: peers{2: follows, 3: leads}, joins: true, want: never},
+		"the leader keeps rejecting it":  {peers: peers{3: leads}, joins: true, attempts: maxRejections, want: 3 * s},
+		"its disk keeps it from joining": {peers: peers{3: leads}, want: 3 * s},
+		"its tree is wrong":              {end: zab.RoleEnded{NeedSnapshot: true}, want: 0},
+		"no quorum has the same tree":    {end: zab.RoleEnded{Halt: true}, want: 0},
+	} {
+		got := turnedAwayAfter(t, c.end, func(m *Machine, now time.Duration) {
+			m.peers = c.peers
+			if c.later != nil && now >= 2*s {
+				m.peers = c.later
+			}
+			if c.joins {
+				m.leader = 3
+			}
+			m.failedAttempts = c.attempts
+		})
+		if got != c.want {
+			t.Errorf("%s: the clients are turned away after %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package sessions
+
+import (
+	"slices"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A resumed connection logs a claim, so that no later leader accepts the writes of the session's older connections. That
+// consumes a zxid, which ZooKeeper does not. So the leader tells the connection's server if it has proof that no older connection
+// is left, as it usually has in a healthy ensemble. The proof needs no new kind of message:
+//
+//	leader to a learner that joins   a SessionMovedNotice for session 0, which asks it to echo all notices
+//	leader to the previous server    the usual notice; the echo proves that the older connection is closed
+//	leader to the new server         the same notice, directly before the OpenSessionReply: no claim is needed
+//
+// Releases up to 0.11.0 ignore these notices and send none, so their moves are claimed.
+
+// heldResumption is a reply that waits for the echo from the session's previous server.
+type heldResumption struct {
+	to       wire.ServerID
+	reply    *peermsg.OpenSessionReply
+	previous attachment
+	until    time.Duration
+}
+
+// maxHold returns how long a reply may wait for an echo. Libraries give a server a third of the timeout or less to answer.
+func maxHold(timeoutMillis int32) time.Duration {
+	return time.Duration(timeoutMillis) * time.Millisecond / 8
+}
+
+// answerResumption answers a request to resume a session, or holds the reply. The notices of the move precede it.
+func (l *Leader) answerResumption(h heldResumption, effects []Effect) []Effect {
+	previous := h.previous
+	switch {
+	case !previous.isSole || !l.serves(previous.server, previous.join):
+		return l.release(h, false, effects)
+	case previous.server == l.self, previous.server == h.to:
+		return l.release(h, true, effects)
+	case l.echoes[previous.server] != previous.join:
+		return l.release(h, false, effects)
+	}
+	l.held = append(l.held, h)
+	return effects
+}
+
+// release sends a reply to a resumption. isSole says that the session has no other connection.
+func (l *Leader) release(h heldResumption, isSole bool, effects []Effect) []Effect {
+	r := h.reply
+	switch {
+	case !l.table.tracker.Has(r.Session):
+		r.Session = 0
+		r.Generation = 0
+	case isSole:
+		l.table.markSole(r.Session, r.Generation)
+		effects = append(effects, Send{h.to, &peermsg.SessionMovedNotice{JoinAttemptID: r.JoinAttemptID, Session: r.Session, Generation: r.Generation}})
+	}
+	return append(effects, Send{h.to, r})
+}
+
+// releaseIf sends the held replies that match.
+func (l *Leader) releaseIf(matches func(heldResumption) bool, isSole bool, effects []Effect) []Effect {
+	var due []heldResumption
+	l.held = slices.DeleteFunc(l.held, func(h heldResumption) bool {
+		if !matches(h) {
+			return false
+		}
+		due = append(due, h)
+		return true
+	})
+	for _, h := range due {
+		effects = l.release(h, isSole, effects)
+	}
+	return effects
+}
+
+// onEcho handles a learner's confirmation of a SessionMovedNotice.
+func (l *Leader) onEcho(from wire.ServerID, m *peermsg.SessionMovedNotice, effects []Effect) []Effect {
+	if m.Session == 0 {
+		l.echoes[from] = m.JoinAttemptID
+		return effects
+	}
+	return l.releaseIf(func(h heldResumption) bool {
+		return h.previous.server == from && h.reply.Session == m.Session && h.reply.Generation == m.Generation
+	}, true, effects)
+}
+
+// ReleaseOverdueResumptions answers the resumptions whose echo is not coming. It must be called with each Tick, and when a
+// learner has left.
+func (l *Leader) ReleaseOverdueResumptions(now time.Duration) []Effect {
+	return l.releaseIf(func(h heldResumption) bool { return now >= h.until || !l.serves(h.previous.server, h.previous.join) }, false, nil)
+}
+
+// Echo returns the confirmation of a notice that the server has passed on to its tree, or nil if the leader wants none.
+func (f *Forwarder) Echo(m *peermsg.SessionMovedNotice) *peermsg.SessionMovedNotice {
+	if m.JoinAttemptID != f.join {
+		return nil
+	}
+	f.echoes = f.echoes || m.Session == 0
+	if !f.echoes {
+		return nil
+	}
+	return m
+}
