@@ -1,14 +1,31 @@
 package pages
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// deployProduction installs a package on three machines, and follows the production guide up to the backups. The commands in edit
-// run once the guide has written its zoo.cfg.
+// deployProduction is followProductionGuide for tests whose application, app, has no chroot.
 func deployProduction(t *testing.T, deb func(*testing.T) string, edit string) (s *site, out string) {
+	t.Helper()
+	s, out = followProductionGuide(t, deb, edit)
+	s.run(admin, inPKI+allowTopLevelZnodes(t))
+	return s, out
+}
+
+// allowTopLevelZnodes returns the guide's commands for an application without a chroot, for app as the only application.
+func allowTopLevelZnodes(t *testing.T) string {
+	t.Helper()
+	return substitute(t, substitute(t, commandsOf(t, "production", withoutChroot), "kafka", "app"), "/app /billing", "")
+}
+
+const withoutChroot = "## Connect an application without a chroot"
+
+// followProductionGuide installs a package on three machines, and follows the production guide up to the backups. The commands in
+// edit run once the guide has written its zoo.cfg.
+func followProductionGuide(t *testing.T, deb func(*testing.T) string, edit string) (s *site, out string) {
 	t.Helper()
 	s = newSite(t, slices.Concat([]string{admin}, hosts)...)
 	s.installPrograms(admin)
@@ -38,7 +55,63 @@ func frequentBackups(t *testing.T, commands string) string {
 // connectApplications returns the commands of the production guide's eighth step: those for a Java client, and those that add a user.
 func connectApplications(t *testing.T) (javaClient, addUser string) {
 	t.Helper()
-	return cutAfter(t, commandsOf(t, "production", "## 8. Connect the applications"), "whoami")
+	javaClient, addApplication := cutAfter(t, commandsOf(t, "production", "## 8. Connect the applications"), "whoami")
+	addUser, _ = cutAfter(t, addApplication, "sh push.sh") // a private znode would keep the load from reading the whole tree
+	return javaClient, addUser
+}
+
+// checkSeparation adds applications as the guide says, and lets each try to harm the others. It leaves only app's znode, and all users.
+func checkSeparation(s *site) {
+	t := s.t
+	t.Helper()
+	step8 := commandsOf(t, "production", "## 8. Connect the applications")
+	_, addApplication := cutAfter(t, step8, "whoami")
+	const helpers = `unset CLIENT_JVMFLAGS
+as() { user=$1 cert=$1; shift; case $user in app | super) cert=client; esac
+	troupe cli --server zk1:2281 --tls-ca ca.pem --tls-cert $cert.pem --auth-file $user.auth "$@"; }
+refused() { why=$1; shift; fails as "$@" >refusal 2>&1 && grep "$why" refusal || { cat refusal; return 1; }; }
+denied() { refused 'Insufficient permission' "$@"; }
+`
+	const sparesSystem = `for znode in / /zookeeper /zookeeper/quota /zookeeper/config /zookeeper/quota/app/zookeeper_limits; do
+	denied $other set $znode count=0
+	denied $other setAcl $znode sasl:$other:cdrwa
+done
+denied $other create /zookeeper/x
+denied $other create /zookeeper/quota/billing
+denied $other delete /zookeeper/quota/app/zookeeper_limits
+`
+	restrictQuotas := regexp.MustCompile(`(?m)^.*setAcl -R.*\n`).FindString(commandsOf(t, "production", "## 5. Verify the ensemble"))
+	s.run(admin, inPKI+step8+helpers+`denied billing delete /app
+denied app delete /billing
+denied billing create /other
+denied billing setAcl /app sasl:billing:cdrwa
+denied billing create /app/x
+as app create /app/own x auth::cdrwa
+as billing create /billing/own x auth::cdrwa
+denied billing setAcl /app/own sasl:billing:cdrwa
+denied billing delete /app/own
+denied app set /billing/own y
+as app create /app/open
+as billing set /app/open 'an open ACL protects nothing, as the page warns'
+`+commandsOf(t, "production", "## Keep the applications apart")+`denied billing set /app/open y
+as app delete /app/open
+as app delete /app/own
+as billing delete /billing/own
+as super setquota -n 1000000 /app
+export TROUPE_TLS_CA=ca.pem TROUPE_TLS_CERT=client.pem
+`+restrictQuotas+"other=billing\n"+sparesSystem+
+		substitute(t, addApplication, "billing", "kafka")+commandsOf(t, "production", withoutChroot)+`as kafka create /controller 1 auth::cdrwa
+denied billing delete /controller
+as kafka delete /controller
+refused 'not empty' kafka delete /app
+denied kafka delete /app/.keep
+other=kafka
+`+sparesSystem+`fails troupe ensemble remove 3 --server zk1:2281 --auth-file app.auth >refusal 2>&1
+grep sasl:USER refusal
+ssh root@zk1 "TROUPE_AUTH=$(cat app.auth) troupe backup /etc/troupe/zoo.cfg --to /tmp/refused" >refusal 2>&1 || true
+grep 'with --auth sasl:USER$' refusal || { cat refusal; false; }
+as super delquota /app
+for znode in /app/.keep /billing /kafka; do as super deleteall $znode; done`)
 }
 
 // inPKI begins a script on the administrator's machine.
@@ -46,9 +119,11 @@ const inPKI = "cd troupe-pki\n"
 
 func TestProduction_GuideDeploysThreeSecuredServersThatSystemdKeepsRunning(t *testing.T) {
 	t.Parallel()
-	s, out := deployProduction(t, currentPackage, "")
-	javaClient, addUser := connectApplications(t)
-	out += s.run(admin, inPKI+frequentBackups(t, enableBackups(t))+javaClient+addUser+`unset CLIENT_JVMFLAGS
+	s, out := followProductionGuide(t, currentPackage, "")
+	checkSeparation(s)
+	s.run(admin, inPKI+allowTopLevelZnodes(t))
+	javaClient, _ := connectApplications(t)
+	out += s.run(admin, inPKI+frequentBackups(t, enableBackups(t))+javaClient+`unset CLIENT_JVMFLAGS
 troupe cli --server zk1:2281 --tls-ca ca.pem --auth-file app.auth ls / || echo refused without a certificate
 troupe cli --server zk1:2281 --tls-ca ca.pem --tls-cert client.pem ls / || echo refused without a password
 ssh root@zk1 troupe backup /etc/troupe/zoo.cfg --to /var/backups/once
