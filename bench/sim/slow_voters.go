@@ -84,6 +84,10 @@ func (w *world) expectLeaderChanges(limit int) {
 			return
 		}
 		epoch = n.leader.Epoch()
+		// A leader with a slow disk chooses its successor, and does not know who has stepped down before.
+		if wasTransferred := leaders[len(leaders)-1].disk.fsyncLatency > 0; wasTransferred && slices.Contains(leaders[:len(leaders)-1], n) {
+			limit++
+		}
 		leaders = append(leaders, n)
 		if len(leaders)-1 > limit {
 			w.fail(Liveness, "the leaders are %v, although only %d voters are slow", leaders, limit)

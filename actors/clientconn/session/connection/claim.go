@@ -46,8 +46,8 @@ func (c *Conn) claimSession(do []Effect) []Effect {
 	return b.send(c, do)
 }
 
-// abandonLocalSession ends the connection that a local session may still have at its own server. The client is about to
-// learn here that the session has expired, and will go on with a new one.
+// abandonLocalSession keeps the connection that a local session may still have at its own server from outliving a leader
+// change. The client is about to learn here that the session has expired, and will go on with a new one.
 func (c *Conn) abandonLocalSession(do []Effect) []Effect {
 	q := c.connectRequest
 	mayBeLocal := c.limits.LocalSessions && sessions.MayBeLocal(q.Session) && len(q.Password) <= wire.PasswordSize

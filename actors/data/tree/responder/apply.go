@@ -75,9 +75,20 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		c.table.endConn(cn, EndSessionClosed, "closed by the client")
 	case r.Op == wire.OpCloseSession:
 		c.table.endConn(cn, EndSessionExpired, "session expired")
-	case r.SessionGeneration > cn.generation, cn.isLocalSession && r.AbandonsSession(cn.localPassword):
+	case r.SessionGeneration > cn.generation:
 		c.table.endConn(cn, EndSessionMoved, "session moved to another server")
+	case cn.isLocalSession && r.AbandonsSession(cn.localPassword):
+		cn.isAbandoned = true
 	}
+}
+
+// answerCatchUp lets a connection go on under a new leader, unless its client has given it up.
+func (c *Responder) answerCatchUp(m *CatchUp) {
+	if cn := c.table.conns[m.Conn]; cn != nil && cn.isAbandoned {
+		c.table.endConn(cn, EndSessionMoved, "session moved to another server")
+		return
+	}
+	c.table.queueMessage(m.Conn, &CaughtUp{m.Round})
 }
 
 // AnswerWhenApplied answers a Sync, Revalidate, DryRun or CatchUp as soon as its zxid has been applied.
@@ -95,7 +106,7 @@ func (c *Responder) answerAwaiting() {
 			v := c.Connect(&w.Connect)
 			c.table.queueMessage(w.Conn, &v)
 		case *CatchUp:
-			c.table.queueMessage(w.Conn, &CaughtUp{w.Round})
+			c.answerCatchUp(w)
 		case *Sync:
 			if cn := c.table.conns[w.Conn]; cn != nil && w.Barrier {
 				cn.syncs++

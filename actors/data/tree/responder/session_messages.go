@@ -69,6 +69,6 @@ func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) boo
 	case *AwaitZxid:
 		c.AnswerWhenApplied(m)
 	case *CatchUp:
-		c.table.queueMessage(m.Conn, &CaughtUp{m.Round})
+		c.answerCatchUp(m)
 	}
 }
