@@ -112,7 +112,8 @@ echo dataLogDir=/txlog/zookeeper >>` + oldConfigDir + "/zoo.cfg\n" + commandsOf(
 
 func TestMigrations_LiveSurvivesARestoreAndThePackage(t *testing.T) {
 	m := newStockMigration(t)
-	m.changeZooKeeper(addJAASFile + mountVolume)
+	const asFlag = `echo 'JAVA_OPTS="$JAVA_OPTS -Djava.security.auth.login.config=` + oldConfigDir + `/jaas.conf"' >>/etc/default/zookeeper`
+	m.changeZooKeeper(addJAASFile + mountVolume + asFlag) // --prepare leaves the key out, because ZooKeeper ignores it in a zoo.cfg
 	out := m.run("zk1", substitute(t, m.step(prepareStep), "--prepare", "--dry-run --prepare"))
 	wantInOrder(t, out, "A dedicated volume", "the server needs "+oldConfigDir+"/jaas.conf")
 	m.changeZooKeeper(commandsOf(t, "migration", volumeHeading))
@@ -162,8 +163,8 @@ func TestMigrations_MovingOutOfZooKeepersDirectories(t *testing.T) {
 
 	// A machine is rebuilt from the old image.
 	rebuild := stepsOf(t, "migration", "## Rebuild a machine from the old image", 3)
-	m.run("zk3", "await "+troupeHealth+"\n"+m.rollBackStep(1)+"rm -r /var/lib/troupe/*; chown zookeeper /var/lib/zookeeper; systemctl enable zookeeper; systemctl start zookeeper\n"+
-		rebuild[1]+rebuild[2]+"await "+troupeStatus)
+	m.run("zk3", "await "+troupeHealth+"\n"+m.rollBackStep(1)+"rm -r /var/lib/troupe/*; chown zookeeper /var/lib/zookeeper\n"+
+		"systemctl enable zookeeper; systemctl start zookeeper\n"+rebuild[1]+rebuild[2]+"await "+troupeStatus)
 	m.run("zk1", says+"await says 'not retired on the machine of server 3' "+troupeHealth)
 	m.run("zk3", rebuild[3])
 
