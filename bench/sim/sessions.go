@@ -76,8 +76,8 @@ func (n *node) handleSessionRequest(from wire.ServerID, m peermsg.PeerMessage) {
 
 // performSessionEffects performs the effects that the session tracker (package sessions) has returned.
 func (n *node) performSessionEffects(effects []sessions.Effect) {
-	for i, f := range effects {
-		if n.predatesResubmission() && isAboutEchoes(effects[i:]) {
+	for _, f := range effects {
+		if n.predatesResubmission() && isAboutEchoes(f) {
 			continue
 		}
 		switch f := f.(type) {
@@ -102,19 +102,12 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 	}
 }
 
-// isAboutEchoes reports whether the first effect is a notice that earlier releases do not send: it asks for echoes, or says
+// isAboutEchoes reports whether an effect is a notice that earlier releases do not send: it asks for echoes, or says
 // that a resumed session needs no claim.
-func isAboutEchoes(effects []sessions.Effect) bool {
-	send, _ := effects[0].(sessions.Send)
+func isAboutEchoes(f sessions.Effect) bool {
+	send, _ := f.(sessions.Send)
 	notice, isNotice := send.Message.(*peermsg.SessionMovedNotice)
-	if !isNotice || notice.Session == 0 {
-		return isNotice
-	}
-	return slices.ContainsFunc(effects, func(f sessions.Effect) bool {
-		other, _ := f.(sessions.Send)
-		reply, isReply := other.Message.(*peermsg.OpenSessionReply)
-		return isReply && other.To == send.To && reply.Generation == notice.Generation
-	})
+	return isNotice && notice.Session == 0
 }
 
 // onSessionReply handles the leader's reply to a session request of this server.

@@ -17,8 +17,8 @@ type Forwarder struct {
 	touched       map[wire.SessionID]struct{}
 	touchOrder    []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
 	renewals      renewalQueue
-	lastMove      SessionMoved // the latest notice: see moves.go
-	echoes        bool         // the leader has asked for an echo of each notice
+	lastSole      schema.SessionGeneration // the latest connection that needs no claim: see moves.go
+	echoes        bool                     // the leader has asked for an echo of each notice
 }
 
 // Admit is a connection's request to resume a session, or to open a new one if Session is 0.
@@ -167,7 +167,7 @@ func (f *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		if m.Session == 0 {
 			return RefuseSession{q.Conn}
 		}
-		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew, IsSole: f.lastMove == SessionMoved{m.Session, m.Generation}}
+		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew, IsSole: f.lastSole != 0 && f.lastSole == m.Generation}
 	case *peermsg.SyncReply:
 		waiting := f.pendingSyncs[m.RequestID]
 		if waiting == nil || m.JoinAttemptID != f.join {
@@ -180,11 +180,11 @@ func (f *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
 		if m.Session == 0 {
+			f.lastSole = m.Generation
 			return nil
 		}
 		// Accept this even from an earlier leader: the generation ensures that only an older connection is closed.
-		f.lastMove = SessionMoved{m.Session, m.Generation}
-		return f.lastMove
+		return SessionMoved{m.Session, m.Generation}
 	}
 	return nil
 }

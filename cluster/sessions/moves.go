@@ -14,7 +14,7 @@ import (
 //
 //	leader to a learner that joins   a SessionMovedNotice for session 0, which asks it to echo all notices
 //	leader to the previous server    the usual notice; the echo proves that the older connection is closed
-//	leader to the new server         the same notice, directly before the OpenSessionReply: no claim is needed
+//	leader to the new server         a notice for session 0 with the new generation, before the OpenSessionReply: no claim is needed
 //
 // Releases up to 0.11.0 ignore these notices and send none, so their moves are claimed.
 
@@ -26,9 +26,10 @@ type heldResumption struct {
 	until    time.Duration
 }
 
-// maxHold returns how long a reply may wait for an echo. Libraries give a server a third of the timeout or less to answer.
+// maxHold returns how long a reply may wait for an echo. The echo only saves a zxid, and the client has often left its server
+// because that server is slow or paused.
 func maxHold(timeoutMillis int32) time.Duration {
-	return time.Duration(timeoutMillis) * time.Millisecond / 8
+	return min(time.Duration(timeoutMillis)*time.Millisecond/8, 250*time.Millisecond)
 }
 
 // answerResumption answers a request to resume a session, or holds the reply. The notices of the move precede it.
@@ -55,7 +56,7 @@ func (l *Leader) release(h heldResumption, isSole bool, effects []Effect) []Effe
 		r.Generation = 0
 	case isSole:
 		l.table.markSole(r.Session, r.Generation)
-		effects = append(effects, Send{h.to, &peermsg.SessionMovedNotice{JoinAttemptID: r.JoinAttemptID, Session: r.Session, Generation: r.Generation}})
+		effects = append(effects, Send{h.to, &peermsg.SessionMovedNotice{JoinAttemptID: r.JoinAttemptID, Generation: r.Generation}})
 	}
 	return append(effects, Send{h.to, r})
 }

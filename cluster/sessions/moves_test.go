@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ type moveFixture struct {
 	servers  map[wire.ServerID]*Forwarder
 	silent   map[wire.ServerID]bool // these echo nothing
 	attached []Attach
+	notified []wire.ServerID // the servers whose trees were told that the session has moved
 	session  wire.SessionID
 }
 
@@ -58,8 +60,11 @@ func (f *moveFixture) perform(effects []Effect) {
 		case VerifyLeader:
 			f.perform(f.leader.OnLeaderVerified(e.PendingRequest, 0, 0, nil))
 		case Send:
-			if a, ok := f.servers[e.To].Received(e.Message).(Attach); ok {
+			switch a := f.servers[e.To].Received(e.Message).(type) {
+			case Attach:
 				f.attached = append(f.attached, a)
+			case SessionMoved:
+				f.notified = append(f.notified, e.To)
 			}
 			if notice, ok := e.Message.(*peermsg.SessionMovedNotice); ok && !f.silent[e.To] {
 				f.perform(f.leader.Received(e.To, f.servers[e.To].Echo(notice), 0, nil))
@@ -92,6 +97,16 @@ func TestMove_NeedsNoClaimInAHealthyEnsemble(t *testing.T) {
 	f.expect(false)
 }
 
+func TestMove_DoesNotTellTheNewServerThatTheSessionHasLeftIt(t *testing.T) {
+	f := newMoveFixture(t)
+	f.connect(2)
+	f.expect(true)
+	slices.Sort(f.notified)
+	if want := []wire.ServerID{1, 3, 4}; !slices.Equal(f.notified, want) {
+		t.Errorf("the notified servers are %v, want %v", f.notified, want)
+	}
+}
+
 func TestMove_NeedsAClaimUntilOneWasProposed(t *testing.T) {
 	f := newMoveFixture(t)
 	delete(f.servers, 2)
@@ -108,7 +123,7 @@ func TestMove_NeedsAClaimUntilOneWasProposed(t *testing.T) {
 func TestMove_WaitsForAnEchoOnlyWhileOneMayCome(t *testing.T) {
 	for name, end := range map[string]func(*moveFixture){
 		"the time is up": func(f *moveFixture) {
-			f.perform(f.leader.ReleaseOverdueResumptions(time.Second))
+			f.perform(f.leader.ReleaseOverdueResumptions(250 * time.Millisecond))
 			f.expect(false)
 		},
 		"the server has left": func(f *moveFixture) {
@@ -125,7 +140,7 @@ func TestMove_WaitsForAnEchoOnlyWhileOneMayCome(t *testing.T) {
 			f := newMoveFixture(t)
 			f.silent[2] = true
 			f.connect(3)
-			f.perform(f.leader.ReleaseOverdueResumptions(time.Second - 1))
+			f.perform(f.leader.ReleaseOverdueResumptions(250*time.Millisecond - 1))
 			f.expect()
 			end(f)
 		})
