@@ -85,7 +85,7 @@ func (c *Conn) LeaderFound(do []Effect) []Effect {
 	}
 	c.leaderState = catchingUp
 	c.round++
-	needsBarrier := c.writes.count > 0 && c.writes.areAllRetained()
+	needsBarrier := c.writes.count > 0 && !c.leader.IsZooKeeper
 	return c.renewUnderNewLeader(append(do, CatchUp{Round: c.round, WithLeader: needsBarrier}))
 }
 

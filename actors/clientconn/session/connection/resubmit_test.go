@@ -76,6 +76,17 @@ func TestResubmit_SendsNothingOnceTheLeaseHasExpired(t *testing.T) {
 	r.expect("stop: the client has been silent for nearly its session timeout")
 }
 
+// The reply to the reconfig may arrive while the connection catches up. The write behind it is then all that is unanswered, but
+// the same leader may still commit it.
+func TestResubmit_WaitsForTheLeaderAlsoBehindAReconfig(t *testing.T) {
+	r := serving(t)
+	r.ask(1, Frame{Request: &wire.Reconfig{}})
+	r.ask(2, write)
+	r.loseLeader()
+	r.do = r.LeaderFound(r.do)
+	r.expect("CatchUp {2 true}")
+}
+
 func TestResubmit_DisconnectsIfTheOutcomeCannotBeKnown(t *testing.T) {
 	ephemeral := Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}
 	for name, send := range map[string]func(*harness){
