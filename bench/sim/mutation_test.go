@@ -94,10 +94,15 @@ var detectedBy = map[PlantedBug]Options{
 	RestoreKeepsNoHistory: {Seed: 1, Scenario: OperatorMistakes,
 		OperatorPlan: &OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
 	AssumeEqualZxidsMeanEqualTrees: mistake(FromStandalone),
-	DiscardDivergedData:            {Seed: 1, Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Deployment: FromStandalone, Servers: 3}},
+	DiscardDivergedData:            {Seed: 7, Scenario: OperatorMistakes, OperatorPlan: rollbackBehindAPartition},
 }
 
 var staleCopyAndRollingRestart = &OperatorPlan{SelfManaged, 3, []OperatorError{{CloneServer, 2, false}, {RollingRestart, 2, false}}}
+
+// Only the partitioned server still has the latest writes.
+var rollbackBehindAPartition = &OperatorPlan{Static, 3, []OperatorError{
+	{SetEnsembleSizeToOne, 2, true}, {RestoreOldestVolumeSnapshot, 0, false}, {RestoreOldestVolumeSnapshot, 1, false},
+}}
 
 var cloneOfLeader = &OperatorPlan{Static, 3, []OperatorError{{CloneAtSameAddress, 0, false}}}
 
