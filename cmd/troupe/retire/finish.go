@@ -111,7 +111,7 @@ func (p *plan) checkNoLaterWrites() error {
 
 // apply removes follow= last, because the server watches the old ensemble while it has that line.
 func (p *plan) apply(ctx context.Context, out io.Writer) error {
-	for _, name := range p.record.Units {
+	for _, name := range p.unitsForDropIn() {
 		if err := addDropIn(name, p.config.File); err != nil {
 			return err
 		}
@@ -135,6 +135,17 @@ func (p *plan) apply(ctx context.Context, out io.Writer) error {
 		return nil
 	}
 	return editConfig(p.config.File, withoutFollow, "follow= is removed from "+p.config.File+".", out)
+}
+
+// unitsForDropIn returns the recorded units that are still ZooKeeper's. Since an earlier run, the operator may have given one's
+// name to Troupe's service, which the drop-in would keep from starting.
+func (p *plan) unitsForDropIn() (names []string) {
+	for _, u := range p.units {
+		if slices.Contains(p.record.Units, u.name()) {
+			names = append(names, u.name())
+		}
+	}
+	return names
 }
 
 func (p *plan) print(out io.Writer) {

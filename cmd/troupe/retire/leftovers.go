@@ -136,7 +136,7 @@ func findUnretired(c *config.Config, troupe int, isMigrated func() bool) (causes
 		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(units))) {
-		if canStart(name) && !(unit{"Id": name}).holds(troupe) {
+		if canStart(name) && !(unit{"Id": resolveAlias(adminUnitDir, name)}).holds(troupe) {
 			causes = append(causes, name+" is not masked")
 		}
 	}

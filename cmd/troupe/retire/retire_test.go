@@ -171,6 +171,30 @@ func TestUnit_HasTargetsAndStoppedServicesAsDependents(t *testing.T) {
 	}
 }
 
+func TestPlan_AddsNoDropInToARecordedUnitThatNowRunsTroupe(t *testing.T) {
+	p := plan{
+		record: record{Units: []string{"reused.service", "zk.service"}},
+		units:  []unit{{"Id": "masked-by-the-operator.service"}, {"Id": "zk.service"}},
+	}
+	if got, want := p.unitsForDropIn(), []string{"zk.service"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestResolveAlias_FollowsOnlyALinkToAService(t *testing.T) {
+	dir := t.TempDir()
+	for name, target := range map[string]string{"alias.service": "/usr/lib/systemd/system/troupe.service", "masked.service": os.DevNull} {
+		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, want := range map[string]string{"alias.service": "troupe.service", "masked.service": "masked.service", "plain.service": "plain.service"} {
+		if got := resolveAlias(dir, name); got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
 func TestUnit_HoldsOnlyItsOwnProcesses(t *testing.T) {
 	for groups, want := range map[string]bool{
 		"0::/system.slice/zookeeper.service\n":                                 true,

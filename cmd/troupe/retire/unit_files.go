@@ -33,6 +33,15 @@ func canStartFile(name string) bool {
 	return !isMasked(name) && slices.ContainsFunc(unitDirs, func(dir string) bool { return exists(filepath.Join(dir, name)) })
 }
 
+// resolveAlias returns the name under which systemd runs a unit. zookeeper.service may be an alias of Troupe's unit, for the
+// sake of services that require it.
+func resolveAlias(unitDir, name string) string {
+	if target, err := os.Readlink(filepath.Join(unitDir, name)); err == nil && unitName.MatchString(filepath.Base(target)) {
+		return filepath.Base(target)
+	}
+	return name
+}
+
 // startsPackagedConfig reports false if the administrator has replaced a package's unit by one for another server.
 func startsPackagedConfig(name string) bool {
 	text, err := os.ReadFile(filepath.Join(adminUnitDir, name))
