@@ -45,6 +45,9 @@ func (c *Config) RequiredPaths() (all []RequiredPath) {
 	}
 	add(ForSettings, c.File, c.DynamicFile)
 	add(ForSettings, c.CredentialFiles...)
+	if k := c.Secure.Login.Kerberos; k != nil && k.Conf != defaultKrb5Conf {
+		add(ForSettings, k.Conf)
+	}
 	return all
 }
 

@@ -24,6 +24,9 @@ const userPrefix = "user_"
 // oldUserPrefix begins an option with a second password for a user, during a rotation. Apache ZooKeeper ignores it.
 const oldUserPrefix = "old_user_"
 
+// defaultKrb5Conf may be missing. A server does not start without a krb5.conf that its configuration names.
+const defaultKrb5Conf = "/etc/krb5.conf"
+
 // jaasFilePath returns the path of a JAAS file. Java also accepts a URL, and a leading "=", which overrides all other JAAS
 // files.
 func jaasFilePath(value string) string {
@@ -193,7 +196,7 @@ func (p *parser) takeKerberos(e entry, m jaas.Module) {
 		bad("a server needs a keytab for Kerberos: want useKeyTab=true keyTab=\"PATH\" and principal=\"zookeeper/HOST@REALM\"")
 		return
 	}
-	k := &Kerberos{Principal: m.Options["principal"], Conf: cmp.Or(p.entries[krbConfKey].value, "/etc/krb5.conf"), Names: p.principalRules()}
+	k := &Kerberos{Principal: m.Options["principal"], Conf: cmp.Or(p.entries[krbConfKey].value, defaultKrb5Conf), Names: p.principalRules()}
 	if k.Names.Realm == "" {
 		_, k.Names.Realm, _ = strings.Cut(k.Principal, "@")
 	}
@@ -227,7 +230,7 @@ func (p *parser) defaultRealm() string {
 	if e, ok := p.entries[krbRealmKey]; ok {
 		return e.value
 	}
-	path := "/etc/krb5.conf"
+	path := defaultKrb5Conf
 	e, named := p.entries[krbConfKey]
 	if named {
 		path = e.value
