@@ -40,16 +40,11 @@ func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, er
 	c := &writers{clients: make([]*clients.Client, o.Sessions), expired: make([]clients.LoggedRequest, o.Sessions),
 		lastSuccessAt: make([]time.Time, o.Sessions)}
 	sessions, err := loadgen.OpenAll(o.Sessions, addrs, func(i int, addrs []string) (_ *client.Session, err error) {
-		c.clients[i], err = openOnFirst(ctx, addrs)
+		c.clients[i], err = openOnFirst(ctx, addrs, path(i))
 		if err != nil {
 			return nil, err
 		}
-		s := c.clients[i].Session
-		if err := ready(ctx, s, path(i)); err != nil {
-			s.Abandon()
-			return nil, err
-		}
-		return s, nil
+		return c.clients[i].Session, nil
 	})
 	if err != nil {
 		return nil, errors.Join(err, loadgen.CloseAll(ctx, sessions))
@@ -63,10 +58,21 @@ func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, er
 }
 
 // openOnFirst opens a session on the first of the servers, so that each server has its share of them. A cold JVM misses
-// connectTimeout, and the session then moves on.
-func openOnFirst(ctx context.Context, addrs []string) (*clients.Client, error) {
+// connectTimeout, and each further attempt would cost it another session. So the session and its znode are created without
+// that limit, and the session is then resumed.
+func openOnFirst(ctx context.Context, addrs []string, path string) (*clients.Client, error) {
+	creator, err := client.Dial(ctx, client.Options{Servers: addrs[:1], SessionTimeout: sessionTimeout, ConnectTimeout: sessionTimeout})
+	if err != nil {
+		return nil, err
+	}
+	err = ready(ctx, creator, path)
+	creator.Abandon()
+	if err != nil {
+		return nil, err
+	}
 	for {
-		c, err := clients.Open(client.Options{Servers: addrs, SessionTimeout: sessionTimeout, ConnectTimeout: connectTimeout, RetryPause: retryPause})
+		c, err := clients.Open(client.Options{Servers: addrs, Session: creator.SessionID(), Password: creator.Password(),
+			SessionTimeout: sessionTimeout, ConnectTimeout: connectTimeout, RetryPause: retryPause})
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +80,7 @@ func openOnFirst(ctx context.Context, addrs []string) (*clients.Client, error) {
 		if err == nil && conn.Server() == addrs[0] {
 			return c, nil
 		}
-		_ = c.Session.Close(ctx) // it expires otherwise
+		c.Session.Abandon()
 		if err != nil {
 			return nil, err
 		}
@@ -84,7 +90,7 @@ func openOnFirst(ctx context.Context, addrs []string) (*clients.Client, error) {
 func path(session int) string { return fmt.Sprintf("%s/writer%d", root, session) }
 
 // ready creates the znode that a session writes to.
-func ready(ctx context.Context, session *client.Session, path string) error {
+func ready(ctx context.Context, session *client.Conn, path string) error {
 	for _, p := range []string{root, path} {
 		_, err := session.Create(ctx, p, nil, wire.OpenACL, wire.ModePersistent)
 		if err != nil && !errors.Is(err, wire.NodeExists) {
