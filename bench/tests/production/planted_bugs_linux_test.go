@@ -40,23 +40,64 @@ var plantedBugs = []struct{ check, faults, file, before, code string }{
 	{"levels-off", "transfer-leadership", "actors/admin/events/history.go", "r.Observe(time.Now(), observation)", "for range 10 { go func() { select {} }() }"},
 }
 
+// patch inserts code like a bug of plantedBugs.
+type patch struct{ file, before, code string }
+
+const resubmitFile = "actors/clientconn/session/connection/resubmit.go"
+
+// plantedWriteBugs are the ways in which a write in flight can go wrong. The check "journal" must name each.
+var plantedWriteBugs = []struct {
+	name, faults, want string
+	patches            []patch
+}{
+	{name: "doubled", faults: "isolate-follower,pause-leader", want: "was applied twice", patches: []patch{
+		{file: resubmitFile, before: "return append(do, &sessions.Submit{Requests: slices.Clone(",
+			code: "c.writes.retained = slices.Insert(c.writes.retained, 0, c.writes.retained[0]); c.writes.count++"},
+	}},
+	{name: "reordered", faults: "isolate-follower,pause-leader", want: "was applied out of order", patches: []patch{
+		{file: resubmitFile, before: "return append(do, &sessions.Submit{Requests: slices.Clone(", code: "slices.Reverse(c.writes.retained)"},
+	}},
+	// Nothing fences the connection that the client has given up.
+	{name: "late", faults: "pause-follower,isolate-follower", want: "was applied late", patches: []patch{
+		{file: "actors/clientconn/session/connection/claim.go", before: "claim := schema.NewSessionClaim(", code: "return do"},
+		{file: "actors/data/tree/responder/responder.go", before: `c.table.endConn(cn, EndSessionMoved, "session moved to another server")`, code: "return"},
+		{file: "actors/data/tree/responder/apply.go", before: "switch {\n\tcase c.table.connBySession[r.Session] != cn:",
+			code: "if r.Op != wire.OpCloseSession { return }"},
+		{file: "cluster/sessions/table.go", before: "if d.SessionGeneration < t.generations[d.Session] {", code: "if d.Op != wire.OpCloseSession { return true }"},
+	}},
+}
+
 // plantBugs writes patched copies of the files, and returns the flag with which the go command uses them.
 func plantBugs(t *testing.T) string {
 	t.Helper()
+	sources := make(map[string]string) // by path
+	plant := func(name string, p patch) {
+		path, err := filepath.Abs(filepath.Join("../../..", p.file))
+		require.NoError(t, err)
+		if sources[path] == "" {
+			source, err := os.ReadFile(path)
+			require.NoError(t, err)
+			sources[path] = strings.Replace(string(source), "\nimport (", "\nimport (planted \"os\"", 1)
+		}
+		if n := strings.Count(sources[path], p.before); n != 1 {
+			t.Fatalf("%s has %q %d times, want once: update the bug %s", p.file, p.before, n, name)
+		}
+		code := fmt.Sprintf("if planted.Getenv(%q) == %q { %s }\n", "TROUPE_PLANTED_BUG", name, p.code)
+		sources[path] = strings.Replace(sources[path], p.before, code+p.before, 1)
+	}
+	for _, bug := range plantedBugs {
+		plant(bug.check, patch{file: bug.file, before: bug.before, code: bug.code})
+	}
+	for _, bug := range plantedWriteBugs {
+		for _, p := range bug.patches {
+			plant(bug.name, p)
+		}
+	}
 	dir := t.TempDir()
 	replace := make(map[string]string)
-	for _, bug := range plantedBugs {
-		original, err := filepath.Abs(filepath.Join("../../..", bug.file))
-		require.NoError(t, err)
-		source, err := os.ReadFile(original)
-		require.NoError(t, err)
-		if n := strings.Count(string(source), bug.before); n != 1 {
-			t.Fatalf("%s has %q %d times, want once: update the bug for the check %s", bug.file, bug.before, n, bug.check)
-		}
-		code := fmt.Sprintf("if planted.Getenv(%q) == %q { %s }\n", "TROUPE_PLANTED_BUG", bug.check, bug.code)
-		patched := strings.NewReplacer(bug.before, code+bug.before, "\nimport (", "\nimport (planted \"os\"").Replace(string(source))
-		replace[original] = filepath.Join(dir, bug.check+".go")
-		require.NoError(t, os.WriteFile(replace[original], []byte(patched), 0o644))
+	for path, source := range sources {
+		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		require.NoError(t, os.WriteFile(replace[path], []byte(source), 0o644))
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	require.NoError(t, err)
@@ -74,6 +115,24 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "troupe")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", binary, "troupe/cmd/troupe").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	for _, bug := range plantedWriteBugs {
+		t.Run(bug.name, func(t *testing.T) {
+			t.Parallel()
+			var out []byte
+			for seed := 1; seed <= 3; seed++ { // a fault must hit a session's server, and outlast its patience
+				args := fmt.Sprintf("chaos --for 75s --sessions 3 --pace 20ms --seed %d --faults %s", seed, bug.faults)
+				cmd := exec.CommandContext(t.Context(), binary, append(strings.Fields(args), "--dir", t.TempDir())...)
+				cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG="+bug.name)
+				var err error
+				out, err = cmd.CombinedOutput()
+				if violation := regexp.MustCompile(`(?m)^journal: .*` + bug.want + `.*`).Find(out); err != nil && violation != nil {
+					t.Logf("%s", violation)
+					return
+				}
+			}
+			t.Errorf("no run has found a request that %s; the last one:\n%s", bug.want, out)
+		})
 	}
 	for _, bug := range plantedBugs {
 		t.Run(bug.check, func(t *testing.T) {
