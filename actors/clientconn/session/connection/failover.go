@@ -49,7 +49,10 @@ func (c *Conn) leaderWait(now time.Time) time.Duration {
 	reserve := c.timeout / 6
 	pingInterval := c.timeout / 3
 	affordable := c.timeout - pingInterval - c.limits.PeerTimeout - reserve
-	if c.holdsLease() {
+	switch {
+	case c.isLocalSession: // it cannot move, and does not expire without a leader
+		affordable = c.limits.MaxLeaderWait
+	case c.holdsLease():
 		affordable = max(affordable, c.lease.Remaining(now)-reserve)
 	}
 	election := min(c.timeout, 2*c.limits.PeerTimeout) // an election ignores servers that are silent for one PeerTimeout

@@ -92,6 +92,13 @@ func TestFailover_WaitEndsOnlyWithoutALeader(t *testing.T) {
 	r.expect("stop: this server has no leader, and cannot rejoin the others soon")
 }
 
+func TestFailover_LocalSessionWaitsForSyncLimit(t *testing.T) {
+	r := serving(t)
+	r.isLocalSession = true
+	r.do = r.LeaderLost(r.now, nil)
+	r.expect("WaitForLeader {1 5s}")
+}
+
 func TestFailover_WaitsForSyncLimitIfTheSessionCanStillMove(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct{ timeout, syncLimit, leaseAge, want time.Duration }{
