@@ -52,13 +52,14 @@ func TestCountSessions_GroupsByTheServerAtTheFault(t *testing.T) {
 	}
 	faulty, others := countSessions([]clients.RequestLog{
 		{write("a", 1, -5), write("a", 1, 5)},
-		{write("a", 1, -5), write("b", 2, 5), write("c", 3, 6)},  // counts once
-		{write("a", 1, -9), write("b", 2, -5), write("b", 2, 5)}, // moved before the fault
-		{write("b", 1, -5), write("b", 2, 5)},                    // returned to the same server
-		{write("c", 1, -5), write("", 0, 5)},                     // expired
+		{write("a", 1, -5), write("b", 2, 5), write("c", 3, 6)},                     // counts once
+		{write("a", 1, -9), write("b", 2, -5), write("b", 2, 5)},                    // moved before the fault
+		{write("b", 1, -5), write("b", 2, 5)},                                       // returned to the same server
+		{write("c", 1, -5), write("", 0, 5)},                                        // expired
+		{{Server: "c", ConnIndex: 1, SentAt: fault.Add(-1), EndedAt: fault.Add(1)}}, // never came back
 	}, fault, "a")
-	if faulty.String() != "1 of 2" || others.String() != "2 of 3" {
-		t.Errorf("disconnected: %v on the faulty server, and %v on the others; want 1 of 2, and 2 of 3", faulty, others)
+	if faulty.String() != "1 of 2" || others.String() != "3 of 4" {
+		t.Errorf("disconnected: %v on the faulty server, and %v on the others; want 1 of 2, and 3 of 4", faulty, others)
 	}
 }
 

@@ -57,7 +57,9 @@ func countSessions(logs []clients.RequestLog, fault time.Time, victim string) (f
 		for _, w := range log {
 			if w.SentAt.Before(fault) {
 				before = w
-			} else if w.ConnIndex != before.ConnIndex {
+			}
+			lostConnection := !w.Answered && w.EndedAt.After(fault)
+			if lostConnection || w.ConnIndex != before.ConnIndex {
 				count.Disconnected = 1
 			}
 		}

@@ -117,16 +117,19 @@ func (c *writers) write(ctx context.Context, i int) error {
 }
 
 // awaitEachSession waits until each session has expired, or has succeeded with a write that it sent after the given time.
-// Until then, a session may yet be disconnected: the clients of a paused server notice only after seconds.
+// Until then, a session may yet be disconnected: the clients of a paused server notice only after seconds. Once
+// writes succeed, the others get one session timeout, within which each has noticed whatever it is going to.
 func (c *writers) awaitEachSession(ctx context.Context, moment time.Time) error {
 	const interval = 10 * time.Millisecond
-	for {
+	for lastWithoutWrite := time.Now(); ; {
 		written, waiting := c.countWritten(moment)
-		if written > 0 && waiting == 0 {
+		if written == 0 {
+			lastWithoutWrite = time.Now()
+		} else if waiting == 0 || time.Since(lastWithoutWrite) > sessionTimeout {
 			return nil
 		}
 		if err := servers.Sleep(ctx, interval); err != nil {
-			return fmt.Errorf("no write succeeds for %d of %d sessions: %w", len(c.clients)-written, len(c.clients), err)
+			return fmt.Errorf("%d of %d sessions write: %w", written, len(c.clients), err)
 		}
 	}
 }
