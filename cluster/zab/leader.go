@@ -79,6 +79,9 @@ type Leader struct {
 	reporter     *progressReporter
 	disk         diskMonitor
 	prober       linkProber
+	// lostLeaves has the dismissals for lag that the reset of a link may have discarded. A learner gets its own again when it
+	// rejoins, since it would otherwise answer its clients' reads for another syncLimit.
+	lostLeaves map[wire.ServerID]*peermsg.Leave
 }
 
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
@@ -91,7 +94,8 @@ func NewLeader(o Options, pos Position) *Leader {
 	t.configure(pos.LatestConfig())
 	l := &Leader{tenure: t, pipeline: newPipeline(t), discovery: new(discovery), synchronizer: new(synchronizer), replicator: new(replicator),
 		reconfig: new(reconfigurer), readIndex: new(readIndex), rollover: new(epochRollover), digests: new(digestChecker),
-		memory: new(memoryPressure), version: new(versionGate), reporter: new(progressReporter)}
+		memory: new(memoryPressure), version: new(versionGate), reporter: new(progressReporter),
+		lostLeaves: make(map[wire.ServerID]*peermsg.Leave)}
 	*l.discovery = discovery{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, rollover: l.rollover, version: l.version}
 	*l.synchronizer = synchronizer{tenure: t, replicator: l.replicator, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover}
 	*l.replicator = replicator{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, version: l.version}
@@ -250,6 +254,10 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 			return out
 		}
 		l.joinAttempts[e.From] = m.JoinAttemptID
+		if leave := l.lostLeaves[e.From]; leave != nil {
+			delete(l.lostLeaves, e.From)
+			out = append(out, Send{e.From, leave})
+		}
 		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
 		// A Leave in the other direction only ends this server's own attempt to join the sender.
@@ -319,7 +327,12 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		if why == "" {
 			continue
 		}
-		out = dismiss(l.learners[id], &peermsg.Leave{JoinAttemptID: l.learners[id].joinAttempt, Reason: why}, out)
+		n := l.learners[id]
+		leave := &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}
+		if n.link.Delay >= resetDelay {
+			l.lostLeaves[id] = leave
+		}
+		out = dismiss(n, leave, out)
 		out = l.onDisconnected(id, out)
 		if l.phase == ended {
 			return out

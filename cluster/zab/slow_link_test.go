@@ -115,6 +115,19 @@ func TestLeader_ResetsTheLinkOfAFollowerThatLagsForSyncLimit(t *testing.T) {
 			if reset.Peer != 3 || r.l.now > 12500*time.Millisecond || r.l.now < 10*time.Second {
 				t.Errorf("the link to server %d is reset at %v, want that to server 3 once it lags by 10 s", reset.Peer, r.l.now)
 			}
+			// The reset may have discarded the Leave, so the next attempt to join gets it again, and no later one.
+			dismissed := r.l.joinAttempts[3]
+			for next, want := range []bool{true, false} {
+				r.step(Received{From: 3, Message: &peermsg.FollowerInfo{JoinAttemptID: dismissed + 1 + peermsg.JoinAttemptID(next), Voter: true}})
+				isRepeated := slices.ContainsFunc(r.out, func(e Effect) bool {
+					send, _ := e.(Send)
+					leave, isLeave := send.Message.(*peermsg.Leave)
+					return isLeave && send.To == 3 && leave.JoinAttemptID == dismissed && leave.IsForLag()
+				})
+				if isRepeated != want {
+					t.Errorf("attempt %d: the Leave is repeated: %t, want %t", next, isRepeated, want)
+				}
+			}
 			return
 		}
 	}

@@ -308,6 +308,9 @@ func (f *Follower) onReceived(c actor.Context, m *role.Received) {
 		f.onTransferBegin(c, q)
 	case *peermsg.Leave:
 		f.lagged = q.JoinAttemptID == f.o.Zab.JoinID && q.IsForLag()
+		if q.JoinAttemptID < f.o.Zab.JoinID && q.IsForLag() { // the previous role has seen only the reset of its link
+			c.Send(c.Parent(), &role.TurnAwayClients{})
+		}
 		f.step(c, zab.Received{From: m.From, Message: q, Now: f.now()})
 	case *peermsg.SnapshotChunk:
 		f.onTransferChunk(c, q)

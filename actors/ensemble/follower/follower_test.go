@@ -111,6 +111,17 @@ func TestFollower_RejectsJoinRequests(t *testing.T) {
 	}
 }
 
+func TestFollower_TurnsClientsAwayIfItsPreviousAttemptWasDismissedForLag(t *testing.T) {
+	b := newFixture(t)
+	b.receive(2, &peermsg.Leave{JoinAttemptID: join - 2, Reason: "it is not the leader"})
+	b.receive(2, &peermsg.Leave{JoinAttemptID: join - 1, Reason: "the follower is too far behind " + peermsg.LagSuffix})
+	b.SendToActor(&role.Shutdown{})
+	actortest.NextMessage[*role.TurnAwayClients](b.Parent)
+	if m := actortest.NextMessage[*role.Ended](b.Parent); m.Lagged {
+		t.Errorf("got %+v; want the role to end only because of the shutdown", m)
+	}
+}
+
 // TestFollower_EndsOnLeaderLossOrShutdown: the role ends when the leader disconnects or the follower is shut down, but
 // not when another server disconnects.
 func TestFollower_EndsOnLeaderLossOrShutdown(t *testing.T) {
