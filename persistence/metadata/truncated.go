@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"time"
 
@@ -34,6 +35,9 @@ func SaveTruncated(dataDir string, files durable.FileSystem, tail []schema.Recor
 		line, err := formatTruncated(&tail[i])
 		if err != nil {
 			return err
+		}
+		if i == 0 && len(line) > maxTruncatedBytes {
+			return fmt.Errorf("the record %v needs %d bytes, and the file %s holds only %d", tail[i].Zxid, len(line), TruncatedFile.Name, maxTruncatedBytes)
 		}
 		if added.Len()+len(line) > maxTruncatedBytes {
 			break

@@ -41,3 +41,12 @@ func TestSaveTruncated_KeepsTheLatestTailsWithinItsBound(t *testing.T) {
 		}
 	}
 }
+
+func TestSaveTruncated_FailsIfNotEvenTheFirstRecordFits(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(dir, DirName), 0o700))
+	huge := schema.Record{Zxid: 1, Op: wire.OpCreate, Request: &wire.Create{Path: "/huge", Data: make([]byte, maxTruncatedBytes)}}
+	if err := SaveTruncated(dir, nil, []schema.Record{huge}); err == nil {
+		t.Error("got no error, although nothing is saved")
+	}
+}
