@@ -96,6 +96,7 @@ func (n *node) hasImportedID() bool {
 	d := n.disk
 	s := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, History: d.history}
 	s.LastZxid, _ = d.log.last()
+	s.Recovery = d.recovery
 	s.SetImported(d.imported, n.importedZxid)
 	return s.Imported
 }

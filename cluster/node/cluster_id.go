@@ -47,7 +47,9 @@ func (s LocalState) continuesEnteredEpoch() bool {
 func (s *LocalState) SetImported(logImported bool, importedZxid wire.Zxid) {
 	s.Imported = false
 	beganWithImport := strings.HasPrefix(s.ClusterID(), ImportedClusterID+"-")
-	s.Imported = logImported || (beganWithImport && s.LastZxid == importedZxid)
+	// A recovered disk that lagged has the winner's snapshot, which ends later than its own import.
+	endsAtRecovery := s.Recovery != nil && s.LastZxid == s.Recovery.Zxid
+	s.Imported = logImported || beganWithImport && (s.LastZxid == importedZxid || endsAtRecovery)
 }
 
 // SameCluster reports whether servers with two cluster ids may belong together. Imported data match a cluster that

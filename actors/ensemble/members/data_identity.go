@@ -75,6 +75,7 @@ func (d *dataIdentity) ClusterID() string {
 	f := node.LocalState{LastZxid: logreplay.LogEnd(log), StoredClusterID: log.ClusterID(), History: log.EpochHistory()}
 	_, f.CurrentEpoch = log.Epochs()
 	imported, _ := log.ImportStatus()
+	f.Recovery = d.restored.recovery
 	f.SetImported(imported, d.importedZxid)
 	return f.ClusterID()
 }
