@@ -121,7 +121,7 @@ func otherHistories(yield func(firstElection) bool) {
 func ordinaryStarts(yield func(firstElection) bool) {
 	for _, cases := range []iter.Seq[firstElection]{threeVoters, fiveVoters} {
 		for c := range cases {
-			if !c.isOrdinary() || c.trusted {
+			if !c.isOrdinary() {
 				continue
 			}
 			for _, c.trimmed = range []bool{false, true} {
@@ -148,9 +148,9 @@ func partitionedGrowth(yield func(firstElection) bool) {
 	}
 }
 
-// isOrdinary reports whether all voters start in time, with compatible disks.
+// isOrdinary reports whether all voters start in time, with compatible disks and without trustEmptyServers.
 func (c firstElection) isOrdinary() bool {
-	return c.lateStarts == 0 && c.failure.kind == noFailure && areCompatible(c.disks)
+	return c.lateStarts == 0 && !c.trusted && c.failure.kind == noFailure && areCompatible(c.disks)
 }
 
 // mixes yields the multisets of a size.
