@@ -20,6 +20,8 @@ type Leader struct {
 	Password func(wire.SessionID) []byte
 	// LocalSessions is true if this server gives its clients local sessions.
 	LocalSessions bool
+	// PeerTimeout is how long a healthy server may be silent.
+	PeerTimeout time.Duration
 
 	self                  wire.ServerID
 	learners              Learners
@@ -277,7 +279,7 @@ func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []E
 			notices = append(notices, Send{peer, &peermsg.SessionMovedNotice{JoinAttemptID: join, Session: id, Generation: g}})
 		}
 	})
-	return l.answerResumption(heldResumption{to: t.from, reply: reply, previous: previous, until: now + maxHold(q.Timeout)}, append(effects, notices...))
+	return l.answerResumption(heldResumption{to: t.from, reply: reply, previous: previous, until: now + l.maxHold(q.Timeout)}, append(effects, notices...))
 }
 
 // RaiseClusterVersion enables local sessions in an idle ensemble. Servers learn the cluster version from the last

@@ -27,9 +27,9 @@ type heldResumption struct {
 }
 
 // maxHold returns how long a reply may wait for an echo. The echo only saves a zxid, and the client has often left its server
-// because that server is slow or paused.
-func maxHold(timeoutMillis int32) time.Duration {
-	return min(time.Duration(timeoutMillis)*time.Millisecond/8, 250*time.Millisecond)
+// because that server is slow or paused. A longer PeerTimeout says that healthy servers may be slower than that.
+func (l *Leader) maxHold(timeoutMillis int32) time.Duration {
+	return min(time.Duration(timeoutMillis)*time.Millisecond/8, max(250*time.Millisecond, l.PeerTimeout/4))
 }
 
 // answerResumption answers a request to resume a session, or holds the reply. The notices of the move precede it.

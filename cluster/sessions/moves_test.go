@@ -146,3 +146,19 @@ func TestMove_WaitsForAnEchoOnlyWhileOneMayCome(t *testing.T) {
 		})
 	}
 }
+
+func TestMaxHold_GrowsWithThePeerTimeoutWithinTheSessionTimeout(t *testing.T) {
+	for _, c := range []struct {
+		peerTimeout   time.Duration
+		sessionMillis int32
+		want          time.Duration
+	}{
+		{peerTimeout: 100 * time.Millisecond, sessionMillis: 40_000, want: 250 * time.Millisecond},
+		{peerTimeout: 10 * time.Second, sessionMillis: 40_000, want: 2500 * time.Millisecond},
+		{peerTimeout: 10 * time.Second, sessionMillis: 4000, want: 500 * time.Millisecond},
+	} {
+		if got := (&Leader{PeerTimeout: c.peerTimeout}).maxHold(c.sessionMillis); got != c.want {
+			t.Errorf("%+v: the hold is %v", c, got)
+		}
+	}
+}

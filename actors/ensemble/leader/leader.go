@@ -43,6 +43,7 @@ type Options struct {
 	MaxSnapshotTransfers   int                         // how many snapshots are sent at once; 0 for no limit
 	SessionPassword        func(wire.SessionID) []byte // derives a session's password from its id; may be nil
 	TickTime               time.Duration
+	PeerTimeout            time.Duration
 	ContainerCheckInterval time.Duration // interval between sweeps for expired containers and TTL nodes; 0 disables them
 	MaxContainersPerCheck  int           // maximum number of containers and TTL nodes that one sweep deletes
 	MaxNeverUsedInterval   time.Duration
@@ -96,6 +97,7 @@ func New(o Options) *Leader {
 	s := sessions.NewLeader(o.Zab.Self, z)
 	s.Password = o.SessionPassword
 	s.LocalSessions = o.LocalSessions
+	s.PeerTimeout = o.PeerTimeout
 	l := &Leader{o: o, zab: z, sessions: s, clients: clients.New(0, o.Tree, o.LocalSessions),
 		started: time.Now(), writes: fair.NewWriteScheduler[queuedRequest](),
 		tickInterval: clients.ExpiryCheckInterval(o.TickTime),

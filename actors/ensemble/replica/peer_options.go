@@ -81,7 +81,7 @@ func (r *Replica) newPeerOptions(m *logreplay.Data, log *actor.PID) peer.Options
 		Recovered: r.ensemble != nil && r.ensemble.Recovery() != nil,
 		OnElected: r.o.State.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
 		Leader: leader.Options{InitialMembership: cfg.List(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
-			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
+			Tree: r.tree, TickTime: cfg.TickTime, PeerTimeout: cfg.PeerTimeout, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Events: r.o.Events,
 			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot, Addresses: addresses, Links: links,
