@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,7 +27,11 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	e.stop(0)
 	e.writable(1)
 	spec := servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0)}
-	for _, lines := range [][]string{nil, {"server.1=127.0.0.1:2888:3888"}} {
+	ports, err := servers.ReserveFreePorts(3)
+	require.NoError(t, err)
+	t.Cleanup(func() { servers.ReleasePorts(ports...) })
+	ownLine := fmt.Sprintf("server.1=127.0.0.1:%d:%d", ports[1], ports[2])
+	for _, lines := range [][]string{nil, {ownLine}} {
 		spec.Config = lines
 		if s, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), spec); err == nil {
 			t.Fatal("the member started standalone, want it to refuse", s.Kill())
@@ -39,8 +44,8 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 		}
 	}
 	growing := filepath.Join(t.TempDir(), "zoo.cfg")
-	require.NoError(e.T, os.WriteFile(growing, []byte("dataDir="+e.data(0)+"\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"+
-		"standaloneEnabled=false\nreconfigEnabled=true\nserver.1=127.0.0.1:2888:3888\n"), 0o600))
+	require.NoError(e.T, os.WriteFile(growing, fmt.Appendf(nil, "dataDir=%s\nclientPort=%d\ninitLimit=10\nsyncLimit=5\n"+
+		"standaloneEnabled=false\nreconfigEnabled=true\n%s\n", e.data(0), ports[0], ownLine), 0o600))
 	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would be unavailable") {
 		t.Errorf("troupe check with standaloneEnabled=false: %v, %s; want it to predict unavailability", err, out)
 	}
