@@ -85,8 +85,11 @@ func withFreeAdminPort(spec ServerSpec) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Without the address, the key for the port would open the admin server on all interfaces.
-	return MergeConfig([]string{"admin.serverPort=" + strconv.Itoa(port), "admin.serverAddress=127.0.0.1"}, spec.Config), nil
+	lines := append(slices.Clone(spec.Config), "admin.serverPort="+strconv.Itoa(port))
+	if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "admin.serverAddress") }) {
+		lines = append(lines, "admin.serverAddress=127.0.0.1") // or the key for the port would open all interfaces
+	}
+	return lines, nil
 }
 
 // makeDirectory creates a server's directory, and that of its data.

@@ -118,9 +118,9 @@ func TestServer_LogIsJSONWithoutTerminal(t *testing.T) {
 	if f := said["troupe starts"]; f["mode"] != "standalone" || f["dataDir"] != filepath.Join(s.Dir, "data") {
 		t.Errorf("the startup log line is %v, want the mode and the dataDir", f)
 	}
-	// The unknown key is on line 8 of the zoo.cfg, after seven lines that the test harness writes.
-	if f := said["configuration"]; f["key"] != "nosuchkey" || f["level"] != "warn" || f["line"] != 8.0 {
-		t.Errorf("the configuration log line is %v, want a warning about nosuchkey in line 8", f)
+	// The unknown key is on line 6 of the zoo.cfg, after five lines that the test harness writes.
+	if f := said["configuration"]; f["key"] != "nosuchkey" || f["level"] != "warn" || f["line"] != 6.0 {
+		t.Errorf("the configuration log line is %v, want a warning about nosuchkey in line 6", f)
 	}
 	if f := said["serving clients"]; f["address"] != s.Addr {
 		t.Errorf("serving: %v, want address %s", f, s.Addr)
