@@ -40,7 +40,7 @@ func TestChaos_PassingRunEndsWithVerdictAndKeepsOnlyItsReport(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	dir := t.TempDir()
 	out, err := chaosCommand(t, dir, "1ms").CombinedOutput()
-	const want = `(?s)\na watch fires [a-z ]+ told  holds\n.*\nAll of it is in (\S+)\nPASSED: the ensemble kept all 21 checked guarantees under 1 fault; see (\S+)\n$`
+	const want = `(?s)\na watch fires [a-z ]+ told  holds\n.*\nAll of it is in (\S+)\nPASSED: the ensemble kept all 22 checked guarantees under 1 fault; see (\S+)\n$`
 	if m := regexp.MustCompile(want).FindSubmatch(out); err != nil || m == nil || string(m[1]) != string(m[2]) {
 		t.Errorf("%v, want output that matches %s:\n%s", err, want, out)
 	}
