@@ -14,6 +14,7 @@ package repair
 import (
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -112,7 +113,7 @@ func Decide(l LocalData, peers []PeerHealth, request Request) Decision {
 
 func (l LocalData) decideWithQuorum(healthy []PeerHealth, request Request) Decision {
 	has := func(z wire.Zxid) bool {
-		return slices.ContainsFunc(healthy, func(p PeerHealth) bool { return p.has(z, l.History) })
+		return slices.ContainsFunc(healthy, func(p PeerHealth) bool { return p.mayHave(z, l.History) })
 	}
 	d := Decision{Healthy: idsOf(healthy)}
 	switch {
@@ -233,18 +234,9 @@ func (p *PeerHealth) last() wire.Zxid {
 	return p.LastZxidPerEpoch[0]
 }
 
-// has reports whether the peer's history includes the record z of the given history. Equal zxids do not prove that:
-// servers whose disks were rolled back use the same epochs again.
-func (p *PeerHealth) has(z wire.Zxid, history peermsg.EpochHistory) bool {
-	if z == 0 {
-		return true
-	}
-	if history.DivergesAt(p.History, z.Epoch()) || p.History.WasDiscardedByLaterLeader(z) {
-		return false
-	}
-	i := slices.IndexFunc(p.LastZxidPerEpoch, func(end wire.Zxid) bool { return end.Epoch() <= z.Epoch() })
-	if i < 0 { // the peer's log does not reach back that far
-		return p.last() >= z
-	}
-	return p.LastZxidPerEpoch[i] >= z
+// mayHave reports whether the peer is not known to lack the record z of the given history. Its place in a serving quorum
+// is the proof that it has every acknowledged write; this only notices servers whose disks were rolled back.
+func (p *PeerHealth) mayHave(z wire.Zxid, history peermsg.EpochHistory) bool {
+	peers := origin.Log{History: p.History, LastZxid: p.last(), Records: origin.Records{EpochEnds: p.LastZxidPerEpoch}}
+	return peers.Find(origin.Log{History: history, CommittedZxid: z}) != origin.Missing
 }
