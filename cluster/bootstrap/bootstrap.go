@@ -100,6 +100,7 @@ type (
 		Addresses []string // addresses of the servers that the wait is for
 		Detail    string   // details, such as an error
 		Count     int      // a server count: expected, found, or a peer's ensemble.size, depending on Cause
+		HasLeader bool     // for HasStandaloneData: the ensemble serves, so the operator has no side to choose
 	}
 )
 
@@ -191,6 +192,14 @@ func firstError(r DiscoveryRound) string {
 	return ""
 }
 
+// refuseStandaloneData names a member that has a leader, or else the given member.
+func refuseStandaloneData(servers []ProbeResult, member ProbeResult) Wait {
+	if i := slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember && s.NodeInfo.Leader != "" }); i >= 0 {
+		member = servers[i]
+	}
+	return Wait{Cause: HasStandaloneData, Addresses: []string{member.Address}, HasLeader: member.NodeInfo.Leader != ""}
+}
+
 // joinExisting decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
 func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Step {
 	// Any ensemble that lists this server's address probes it. The one that this server's own configuration names comes
@@ -208,7 +217,7 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		// Do not join with standalone data: it has no cluster id, so the leader could mistake it for a prefix of its
 		// log.
 		if b.info.HasData && !b.info.DataImported {
-			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
+			return refuseStandaloneData(servers, s)
 		}
 		if id, conflict := restore.DecideJoin(b.info, *s.NodeInfo, s.members); id != 0 {
 			return BecomeMember{id, s.NodeInfo.Membership, ""}

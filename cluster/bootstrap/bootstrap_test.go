@@ -251,7 +251,7 @@ func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 	for _, leader := range []string{"", "zk-1:2888"} {
 		for _, trustEmpty := range []bool{false, true} {
 			lone := (&MemberState{DiskID: "d"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true}, trustEmpty)
-			if wait, _ := lone.Step(round(leader)).(Wait); wait.Cause != HasStandaloneData {
+			if wait, _ := lone.Step(round(leader)).(Wait); wait.Cause != HasStandaloneData || wait.HasLeader != (leader != "") {
 				t.Errorf("leader %q, trustEmpty %t: got %+v, want a wait for HasStandaloneData", leader, trustEmpty, wait)
 			}
 		}

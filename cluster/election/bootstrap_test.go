@@ -264,7 +264,7 @@ func TestBootstrap_IsBlockedOnlyByDataThatPredateTheCandidate(t *testing.T) {
 		"the candidate has entered an epoch":     {inEpoch, []Event{data}, 2, 0},
 		"its empty log is intact":                {peermsg.LogPosition{LogIntact: true}, []Event{data}, 2, 0},
 		"it has imported data":                   {peermsg.LogPosition{LastZxid: wire.MakeZxid(1, 5)}, []Event{data}, 2, 0},
-		"it has a standalone ZooKeeper's data":   {peermsg.LogPosition{LastZxid: 5}, []Event{data}, 2, 1},
+		"it has a standalone ZooKeeper's data":   {peermsg.LogPosition{LastZxid: 5}, []Event{data}, wire.Nobody, 0},
 		"it is new, and trusted":                 {peermsg.LogPosition{}, []Event{data}, wire.Nobody, 0},
 		"it has lost its log":                    {peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}, []Event{data}, wire.Nobody, 0},
 		"the server with older data has stopped": {inEpoch, []Event{older, PeerProbeResult{Peer: 3}}, wire.Nobody, 0},

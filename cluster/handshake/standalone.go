@@ -22,16 +22,26 @@ func checkStandaloneLogs(own LocalState, peer peermsg.Hello) (Verdict, error) {
 		return Accepted, nil
 	}
 	mine := logOf(own.Hello)
+	mine.Records.ComparesFrom = 0 // this is that comparison
 	theirs := logOf(peer)
-	if end := theirs.Records.Fingerprint; theirs.IsStandalone && end.LastRecordHash != 0 {
-		var err error
-		if mine.Records.HashAtOthersEnd, err = own.RecordHash(end.Zxid); err != nil {
-			return Unreadable, fmt.Errorf("cannot compare the log with that of server %d: %w", peer.Server, err)
-		}
+	var err error
+	switch end := theirs.Records.Fingerprint; {
+	case end.LastRecordHash == 0:
+	case theirs.IsStandalone:
+		mine.Records.HashAtOthersEnd, err = own.RecordHash(end.Zxid)
+	case isStandaloneImport(peer):
+		mine.Records.HashAtOthersEnd, err = own.ImportedTxnHash(end.Zxid)
 	}
-	switch {
-	case mine.IsStandalone && theirs.IsStandalone:
-		if origin.Compare(mine, theirs).MayLoseWrites() {
+	if err != nil {
+		return Unreadable, fmt.Errorf("cannot compare the log with that of server %d: %w", peer.Server, err)
+	}
+	// A leader's copy of an import has that leader's history, and is compared as a member is.
+	bothImported := isStandaloneImport(own.Hello) && isStandaloneImport(peer) && len(mine.History)+len(theirs.History) == 0
+	switch relation := origin.Compare(mine, theirs); {
+	case bothImported && relation == origin.Incomparable && mine.LastZxid == theirs.LastZxid:
+		// An exported snapshot has no log. The leader compares the digests of the two trees instead.
+	case bothImported, mine.IsStandalone && theirs.IsStandalone:
+		if relation.MayLoseWrites() {
 			return Forked, fmt.Errorf("the standalone data of servers %d and %d differ", own.Hello.Server, peer.Server)
 		}
 	case wouldDiscard(mine, theirs), wouldDiscard(theirs, mine), beganApart(own.Hello, peer), beganApart(peer, own.Hello):
@@ -46,12 +56,18 @@ func logOf(h peermsg.Hello) origin.Log {
 	l := origin.LogOf(*h.SplitBrainInfo)
 	l.IsStandalone = false
 	switch {
-	case h.ClusterID == node.ImportedClusterID && origin.IsStandaloneImport(l.History, l.LastZxid):
+	case isStandaloneImport(h):
+		l.Records = origin.RecordsOfImport(h.SplitBrainInfo.ImportedLog, l.LastZxid)
 		return l.At(l.LastZxid)
 	case origin.FromHello(h).IsStandalone() && l.WasWrittenAlone(l.LastZxid):
 		return l.AsStandalone()
 	}
 	return l.At(0)
+}
+
+// isStandaloneImport reports whether a server has the files of a standalone ZooKeeper, and no record since.
+func isStandaloneImport(h peermsg.Hello) bool {
+	return h.ClusterID == node.ImportedClusterID && origin.IsStandaloneImport(h.SplitBrainInfo.EpochHistory, h.SplitBrainInfo.LastZxid)
 }
 
 // wouldDiscard reports whether a member, a copy of one, or an import is known to lack what another log has committed.

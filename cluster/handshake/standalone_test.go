@@ -33,6 +33,12 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 		h.SplitBrainInfo.Runs = peermsg.StandaloneRuns{}.Begin(z(0), run)
 		return h
 	}
+	files := func(first, last wire.Zxid, hash uint64) peermsg.Hello {
+		h := hello(node.ImportedClusterID, last, nil)
+		h.SplitBrainInfo.ImportedLog = peermsg.ImportedLog{FirstZxid: first, LastZxid: last, LastTxnHash: hash}
+		return h
+	}
+	copyOfFiles := hello(node.ImportedClusterID, 9, fromZooKeeper.SplitBrainInfo.EpochHistory)
 	const same, other, trimmed, unreadable = 1, 2, 0, 3
 	for name, c := range map[string]struct {
 		own, peer peermsg.Hello
@@ -51,6 +57,18 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 		"a late original from ZooKeeper":     {fromZooKeeper, hello(node.ImportedClusterID, 10, nil), trimmed, UnrelatedData},
 		"that one knows it too":              {hello(node.ImportedClusterID, 10, nil), fromZooKeeper, trimmed, UnrelatedData},
 		"a late clone from ZooKeeper":        {fromZooKeeper, hello(node.ImportedClusterID, 9, nil), trimmed, Accepted},
+		"older files of ZooKeeper":           {files(1, 9, 9), files(1, 5, same), same, Accepted},
+		"later files that can compare":       {files(1, 5, same), files(5, 9, 9), trimmed, Accepted},
+		"later files that cannot":            {files(1, 5, same), files(6, 9, 9), trimmed, Forked},
+		"other files":                        {files(1, 9, 9), files(1, 5, same), other, Forked},
+		"other files of the same length":     {files(1, 9, 9), files(1, 9, same), other, Forked},
+		"a gap in the own logs":              {files(1, 9, 9), files(1, 5, same), trimmed, Forked},
+		"an export of the same length":       {files(0, 9, trimmed), files(1, 9, same), trimmed, Accepted},
+		"an export of another length":        {files(0, 9, trimmed), files(1, 5, same), trimmed, Forked},
+		"a leader's copy, and older files":   {copyOfFiles, files(1, 5, same), trimmed, Accepted},
+		"which accept that copy too":         {files(1, 5, same), copyOfFiles, trimmed, Accepted},
+		"other files that come late":         {fromZooKeeper, files(1, 5, same), other, UnrelatedData},
+		"older files that come late":         {fromZooKeeper, files(1, 5, same), same, Accepted},
 		"a former leader's uncommitted tail": {fromEnsemble, hello(node.ImportedClusterID, z(10), nil), trimmed, Accepted},
 		"the log is unreadable":              {standalone(z(9), 9), standalone(z(5), same), unreadable, Unreadable},
 		"a late clone":                       {grown, standalone(z(9), same), same, Accepted},
@@ -71,6 +89,7 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 			}
 			return c.hash, nil
 		}}
+		own.ImportedTxnHash = own.RecordHash
 		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
 			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
 		}

@@ -25,6 +25,7 @@ type LocalState struct {
 	Restored              bool              // the data descend from a backup that was restored on this server
 	Recovery              *peermsg.Recovery // nil unless the data descend from a recovery
 	StandaloneLog         peermsg.LogFingerprint
+	ImportedLog           peermsg.ImportedLog
 	LostWrites            []peermsg.LostWrites // the stored reports, as MergeLostWrites returns them
 	RoleMayBeStale        bool                 // see stall.Verdict
 
@@ -77,7 +78,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	l := peermsg.SplitBrainInfo{
 		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
 		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch),
-		Runs: f.Runs, ReadsRuns: true,
+		Runs: f.Runs, ReadsRuns: true, ImportedLog: f.ImportedLog,
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),

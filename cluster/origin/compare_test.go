@@ -90,6 +90,7 @@ func TestJudge_FilesOfAStandaloneZooKeeperWaitAsStandaloneData(t *testing.T) {
 		"a voter is silent":           {servers{1: files, 2: files}, 0, SilentVoters},
 		"it has been waited for":      {servers{1: files, 2: files}, 1, NoWait},
 		"it has shown later data":     {servers{1: files, 2: files, 3: stopped(imported(6, nil))}, 1, SilentWithData},
+		"its link was refused":        {servers{1: files, 2: files, 3: {HasUnseenData: true}}, 1, SilentWithData},
 		"the files of an ensemble":    {servers{1: member, 2: member}, 0, NoWait},
 		"a backup of a single server": {servers{1: backup, 2: backup}, 0, NoWait},
 	} {

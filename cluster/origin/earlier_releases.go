@@ -7,8 +7,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Releases up to 0.11.0 do not store who has written a standalone log, and the first releases store no history at all. This
-// file compares such logs by their records, which works only while those are not trimmed.
+// Releases up to 0.11.0 do not store who has written a standalone log, and the first releases store no history at all.
+// Nor does Apache ZooKeeper. This file compares such logs by their records, which works only while those are not trimmed.
 
 // Records is what is known of a log's records.
 type Records struct {
@@ -20,6 +20,14 @@ type Records struct {
 	HashAtOthersEnd uint64
 	// EpochEnds has the last record of each epoch that is not trimmed, newest first.
 	EpochEnds []wire.Zxid
+}
+
+// RecordsOfImport returns what ZooKeeper's transaction log shows of imported data that end at last.
+func RecordsOfImport(l peermsg.ImportedLog, last wire.Zxid) Records {
+	if l.LastZxid != last { // a leader's snapshot has replaced the server's own import
+		return Records{}
+	}
+	return Records{Fingerprint: peermsg.LogFingerprint{Zxid: last, LastRecordHash: l.LastTxnHash}, ComparesFrom: l.FirstZxid}
 }
 
 // find is Log.Find, by records alone.

@@ -150,6 +150,7 @@ func (v View) veto(candidate Origin) Wait {
 func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 	s := v.Servers[id]
 	isLonger := s.LastZxid > candidate.LastZxid
+	mayBeFork := s.HasUnseenData && v.Config.IsVoter(id)
 	switch {
 	case id == v.Self && s.Kind == Recovered:
 		return isLonger || candidate.LostLog
@@ -158,10 +159,9 @@ func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 	case candidate.Kind == Standalone:
 		// A member's report does not show the writes that have followed it.
 		mayHaveServed := s.Kind == Member && s.hasData() && !s.Answers
-		mayBeFork := s.HasUnseenData && v.Config.IsVoter(id)
 		return isLonger || mayHaveServed || mayBeFork
 	case candidate.FromStandalone:
-		return isLonger
+		return isLonger || mayBeFork
 	case candidate.Kind == Member && s.Kind == Standalone && s.CurrentEpoch == candidate.CurrentEpoch:
 		return isLonger // a clone that has received only a part of its original's log has not entered the ensemble's epoch
 	case candidate.Kind == Member && s.Kind == Recovered:

@@ -67,6 +67,15 @@ type SplitBrainInfo struct {
 	// it nor ReadsRuns, which says that the member can decode RunHistory.
 	Runs      StandaloneRuns `json:"runs,omitempty"`
 	ReadsRuns bool           `json:"reads_runs,omitempty"`
+	// ImportedLog is set if the member has imported the files of a standalone ZooKeeper. Releases up to 0.11.0 do not send it.
+	ImportedLog ImportedLog `json:"imported_log,omitzero"`
+}
+
+// ImportedLog describes the transaction log of a standalone Apache ZooKeeper.
+type ImportedLog struct {
+	FirstZxid   wire.Zxid `json:"first"` // 0 if there is no log
+	LastZxid    wire.Zxid `json:"last"`  // the end of the import
+	LastTxnHash uint64    `json:"hash"`  // 0 if the log lacks that transaction
 }
 
 // LinkedProcess identifies the process at the other end of a link.

@@ -28,7 +28,8 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, events *event.Bus, 
 	if err != nil {
 		return nil, err
 	}
-	r := &Data{Store: store, Tree: tree, CheckpointZxid: tree.AppliedZxid(), Imported: true, ImportedZxid: tree.AppliedZxid()}
+	r := &Data{Store: store, Tree: tree, CheckpointZxid: tree.AppliedZxid(), Imported: true, ImportedZxid: tree.AppliedZxid(),
+		OwnImportZxid: tree.AppliedZxid()}
 	r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli())
 	if err != nil {
 		return nil, errors.Join(err, r.Close())

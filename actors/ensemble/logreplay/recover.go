@@ -35,6 +35,7 @@ type Data struct {
 	IncompleteCopyZxid wire.Zxid              // set if the files are an incomplete copy of a running server's data
 	Imported           bool                   // the data began as an import from Apache ZooKeeper or a backup
 	ImportedZxid       wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
+	OwnImportZxid      wire.Zxid              // the same, but 0 if this server has only copied those data from a leader
 	CutoverZxid        wire.Zxid              // the cutover marker of a live migration, if the log after the checkpoint has one
 	Fingerprint        peermsg.LogFingerprint // identifies the log if only a standalone server has written it
 
@@ -65,6 +66,7 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	traces := startup.ImportTraces{MarkerZxid: r.CutoverZxid, RecordedZxid: info.ImportedZxid, CheckpointZxid: r.CheckpointZxid, Tree: r.Tree}
 	traces.LogImported, _ = r.Log().ImportStatus()
 	r.Imported, r.ImportedZxid = traces.Origin()
+	r.OwnImportZxid = info.ImportedZxid
 	r.Took = time.Since(started)
 	warnOfCopy(found, LogEnd(r.Log()), log)
 	e := log.Info().Str("code", "recovered")

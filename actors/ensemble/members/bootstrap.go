@@ -199,6 +199,9 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 	case bootstrap.JoinPending:
 		return reason.JoinPending.New(who, cmp.Or(w.Detail, "the request is queued; if that lasts, see 'troupe ensemble health' and the leader's log"))
 	case bootstrap.HasStandaloneData:
+		if w.HasLeader {
+			return reason.OtherDataThanEnsemble.New(who, reason.FormerlyStandalone, "this server")
+		}
 		return reason.ClusterIDMismatch.New(who, reason.FormerlyStandalone)
 	case bootstrap.OnlyObserverHasData:
 		return reason.OnlyObserverHasData.New(who)

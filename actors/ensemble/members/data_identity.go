@@ -25,6 +25,7 @@ type dataIdentity struct {
 	data         *logreplay.Data
 	restored     restoreOrigin
 	importedZxid wire.Zxid // last zxid of the imported data; 0 if nothing was imported
+	importedLog  *importedLog
 }
 
 // loadRestored reads which backup the data descend from, and which ensembles the restore has replaced.

@@ -52,7 +52,7 @@ type Ensemble struct {
 func newEnsemble(o Options, data *logreplay.Data) *Ensemble {
 	e := &Ensemble{o: o}
 	e.memberFile = memberFile{o: o}
-	e.dataIdentity = dataIdentity{o: o, data: data, importedZxid: data.ImportedZxid}
+	e.dataIdentity = dataIdentity{o: o, data: data, importedZxid: data.ImportedZxid, importedLog: &importedLog{o: o}}
 	e.activeView = activeView{o: o, actors: &e.actorRefs}
 	e.peerWarnings = peerWarnings{o: o, actors: &e.actorRefs}
 	e.trustSetting = trustSetting{o: o, setAtPeers: make(map[wire.ServerID]bool)}
@@ -84,6 +84,7 @@ func Load(o Options, data *logreplay.Data) (*Ensemble, error) {
 			return nil, err
 		}
 	}
+	e.importedLog.load(data)
 	o.State.Addresses.Store(new(state.MemberAddresses(e)))
 	return e, nil
 }

@@ -85,11 +85,12 @@ func (hs *handshaker) helloIdentity() peermsg.Hello {
 // localData returns this server's side of a comparison of data.
 func (hs *handshaker) localData() handshake.LocalState {
 	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
-		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog, RecordHash: hs.identity.data.RecordHash}
+		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog, RecordHash: hs.identity.data.RecordHash,
+		ImportedTxnHash: hs.identity.importedLog.txnHash}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
 	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{Server: hs.o.Config.MyID, LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery(),
 		EpochHistory: hs.identity.data.Log().EpochHistory(), Runs: hs.identity.data.Log().StandaloneRuns(),
-		Znodes: max(0, hs.o.State.Znodes.Load()-systemZnodes)}
+		ImportedLog: hs.identity.importedLog.summary, Znodes: max(0, hs.o.State.Znodes.Load()-systemZnodes)}
 	if own.Hello.StoredData.ClusterID == "" {
 		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint
 	}
@@ -122,7 +123,11 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 			hs.warnings.SetPeerWarning(h.Server, health.Reason{})
 			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", hs.o.Config.MyID, h.Server)
 		}
-		differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server, reason.DescribeLogs(*own.Hello.SplitBrainInfo, *h.SplitBrainInfo))
+		kind := reason.StandaloneDataDiffer
+		if h.ClusterID == node.ImportedClusterID {
+			kind = reason.ImportedDataDiffer
+		}
+		differ := kind.New(hs.o.Config.MyID, h.Server, reason.DescribeLogs(*own.Hello.SplitBrainInfo, *h.SplitBrainInfo))
 		hs.warnings.SetPeerWarning(h.Server, differ)
 		return differ
 	case handshake.UnrelatedData:
@@ -203,7 +208,7 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	}
 	hasNoEnsemble := second.ClusterID == "" || second.ClusterID == node.ImportedClusterID
 	if !first.Leaderless && first.ClusterID != "" && second.Leaderless && hasNoEnsemble {
-		return reason.OtherDataThanEnsemble.New(describeHello(first), describeHello(second), second.Server)
+		return reason.OtherDataThanEnsemble.New(describeHello(first), describeHello(second), fmt.Sprint("server ", second.Server))
 	}
 	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
 }

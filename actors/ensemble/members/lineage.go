@@ -38,6 +38,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 	f.TrimmedZxid = log.TrimmedZxid()
 	f.History = log.EpochHistory()
 	f.Runs = log.StandaloneRuns()
+	f.ImportedLog = p.identity.importedLog.summary
 	f.LogIntact = log.IsIntact()
 	f.StoredClusterID = log.ClusterID()
 	f.Imported = p.identity.ClusterID() == node.ImportedClusterID

@@ -158,7 +158,7 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 		b := p.node.LastLineage(d.DifferingVoters[1])
 		return reason.StandaloneDataDiffer.New(a.Server, b.Server, reason.DescribeLogs(a, b))
 	case node.StandaloneDataRejected:
-		return reason.OtherDataThanEnsemble.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone, p.o.Self)
+		return reason.OtherDataThanEnsemble.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone, fmt.Sprint("server ", p.o.Self))
 	case node.LogsDiverged:
 		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:

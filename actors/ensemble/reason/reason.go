@@ -193,8 +193,10 @@ const (
 	// FormerVotersEmpty is FormerQuorumLost when the given voters run, but are empty.
 	FormerVotersEmpty
 	// OtherDataThanEnsemble is ClusterIDMismatch for a former standalone server and an ensemble that serves. The arguments
-	// describe a member and that server, and give the latter's id.
+	// describe a member and that server, and name the latter.
 	OtherDataThanEnsemble
+	// ImportedDataDiffer is StandaloneDataDiffer for two servers that have imported the files of a standalone ZooKeeper.
+	ImportedDataDiffer
 	numKinds
 )
 
@@ -249,6 +251,10 @@ var reasonTexts = [numKinds]reasonText{
 	StandaloneDataDiffer: {"digest_mismatch", "servers %v and %v each ran standalone, and their data differ or cannot be compared (%v); nothing is deleted",
 		"choose the server whose data to keep, and stop all servers. " +
 			"On the others, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place. Then start all servers"},
+	ImportedDataDiffer: {"digest_mismatch",
+		"servers %v and %v each have imported a standalone ZooKeeper, and their data differ or cannot be compared (%v); nothing is deleted",
+		"choose the server whose data to keep, and stop all servers. " +
+			"On the others, move the subdirectories 'troupe' and 'version-2' of dataDir and dataLogDir to a safe place. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
 		"start the old servers. " + CheckNetworkFirst +
 			"If the old servers are permanently lost, replace the 'follow' setting with trustCopiedData=true on all new servers for one start"},
@@ -290,7 +296,7 @@ var reasonTexts = [numKinds]reasonText{
 			"other, see Split brain in 'troupe help recovery'"},
 	OtherDataThanEnsemble: {"cluster_id_mismatch",
 		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the latter; nothing is deleted",
-		"stop server %v, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it again. " +
+		"stop %v, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it again. " +
 			"It then copies the data of the ensemble"},
 	Starting:    {"starting", "this server does not serve clients yet", ""},
 	Restarting:  {"restarting", "this server is restarting after a failure: %v", ""},
