@@ -12,6 +12,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/membership"
+	"troupe/cluster/origin"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -38,6 +39,11 @@ type VerifyResult struct {
 	// there was none, or if the tree was not verified.
 	Membership        membership.Membership
 	MembershipVersion wire.Zxid
+	// HasStandaloneData means that a member of an ensemble has the data of a standalone server, Troupe or ZooKeeper, and no
+	// record of a leader.
+	HasStandaloneData bool
+	// IsUnserved means that the data were imported, restored or recovered, and that no leader has served them.
+	IsUnserved bool
 	// ACLs is nil if the tree was not verified.
 	ACLs *ACLSummary
 }
@@ -108,6 +114,8 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	}
 	if err == nil && cfg.Ensemble() {
 		err = r.ComputeFingerprint()
+		v.IsUnserved, _ = r.Log().ImportStatus()
+		v.HasStandaloneData = r.Fingerprint.Zxid != 0 || v.IsUnserved && origin.IsStandaloneImport(r.Log().EpochHistory(), v.LastZxid)
 	}
 	if err == nil && full && cfg.Ensemble() {
 		v.Membership, v.MembershipVersion, err = r.lastMembership()

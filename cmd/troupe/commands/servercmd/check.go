@@ -28,6 +28,7 @@ import (
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/cluster/health"
+	"troupe/cluster/origin"
 	"troupe/cmd/troupe/connectivity"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
@@ -335,6 +336,9 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	if tree != nil {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			znodes, tree.Counts().Sessions, tree.AppliedZxid())
+		if cfg.Ensemble() && origin.IsStandaloneImport(nil, tree.AppliedZxid()) {
+			fmt.Fprintln(out, standaloneDataNote)
+		}
 		fmt.Fprintf(errs, "warning: after the takeover %s\n", importer.StaleDataWarning)
 		warnIfRootIsClaimable(cfg, logreplay.SummarizeACLs(tree), errs)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"troupe/actors/admin/events"
 	"troupe/actors/config"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/backup"
@@ -19,6 +20,22 @@ func (r *checkReport) checkFormerSize(cfg *config.Config) {
 	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
 	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, len(cfg.Gather.Names)) {
 		fmt.Fprintf(r.errs, "warning: this server would wait until it finds %d servers. %s\n", stored.FormerSize, backup.FormerSizeAdvice(stored.FormerSize))
+	}
+}
+
+// standaloneDataNote announces a refusal that depends on the other servers' disks, which the check cannot see.
+const standaloneDataNote = "The first election compares this server's standalone data with those of the other voters. " +
+	"If they differ or cannot be compared, the servers wait until you choose one and empty the others. Empty servers are not affected."
+
+// checkFirstElection announces what can stop the first election of an ensemble.
+func (r *checkReport) checkFirstElection(cfg *config.Config, data logreplay.VerifyResult) {
+	if data.HasStandaloneData {
+		fmt.Fprintln(r.out, standaloneDataNote)
+	}
+	record, _ := metadata.LoadRestoreRecord(cfg.DataDir, nil) // the check of the data reports a damaged file
+	if data.IsUnserved && record.Recovery != nil && record.Recovery.Log == nil {
+		fmt.Fprintln(r.errs, "warning: an earlier release has recovered these data, and the first election has not ended. "+
+			"Servers that this release recovers refuse them: run 'troupe ensemble recover' with the same release on all servers")
 	}
 }
 
