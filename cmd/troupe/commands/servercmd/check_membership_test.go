@@ -15,6 +15,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/persistence/metadata"
+	"troupe/wire/peermsg"
 )
 
 func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
@@ -76,6 +77,30 @@ func TestCheck_AnnouncesTheLimitsOfAForcedEdit(t *testing.T) {
 			fmt.Sprintf("server.1=127.0.0.1:%d:%d;127.0.0.1:%d", ports[0], ports[1], ports[2]), fmt.Sprintf("server.2=127.0.0.1:%d:%d", ports[3], ports[4]))
 		if status, out, errs := cmdtest.Run(t, "check", cfg); status != 0 || strings.Contains(out, "forces an edit") != isSet {
 			t.Errorf("trustEmptyServers=%t: got status %d, %s%s", isSet, status, out, errs)
+		}
+	}
+}
+
+func TestCheck_WarnsOfAnUnfinishedRecoveryByAnEarlierRelease(t *testing.T) {
+	for name, c := range map[string]struct {
+		log               *peermsg.RecoveredLog
+		isUnserved, warns bool
+	}{
+		"before the first election": {isUnserved: true, warns: true},
+		"after it":                  {},
+		"by this release":           {log: &peermsg.RecoveredLog{}, isUnserved: true},
+	} {
+		var cfg config.Config
+		cfg.DataDir = t.TempDir()
+		require.NoError(t, os.Mkdir(filepath.Join(cfg.DataDir, metadata.DirName), 0o755))
+		var record metadata.RestoreRecord
+		record.SetRecovery(&peermsg.Recovery{Origins: []string{"e"}, Zxid: 5, Log: c.log})
+		require.NoError(t, metadata.SaveRestoreRecord(cfg.DataDir, nil, record))
+		var warnings strings.Builder
+		r := &checkReport{out: io.Discard, errs: &warnings}
+		r.checkFirstElection(&cfg, logreplay.VerifyResult{IsUnserved: c.isUnserved})
+		if strings.Contains(warnings.String(), "with the same release") != c.warns {
+			t.Errorf("%s: got %q, want a warning: %t", name, &warnings, c.warns)
 		}
 	}
 }
