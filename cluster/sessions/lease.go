@@ -47,6 +47,9 @@ func NewLease(mu Locker) *Lease { return &Lease{mu: mu} }
 // leaseMargin is the divisor of the share of a timeout by which a lease is shorter.
 const leaseMargin = 16
 
+// LeaseTime returns how long a renewal lasts.
+func LeaseTime(timeout time.Duration) time.Duration { return timeout - timeout/leaseMargin }
+
 // Start begins the lease of a global session. sentAt is no later than the request that has attached the session.
 func (l *Lease) Start(timeout time.Duration, sentAt time.Time) {
 	if l == nil {
@@ -58,7 +61,7 @@ func (l *Lease) Start(timeout time.Duration, sentAt time.Time) {
 	l.renewedAt = sentAt
 }
 
-func (l *Lease) end() time.Time { return l.renewedAt.Add(l.timeout - l.timeout/leaseMargin) }
+func (l *Lease) end() time.Time { return l.renewedAt.Add(LeaseTime(l.timeout)) }
 
 // Renew handles the acknowledgement of a touch. It does not revive an expired lease, because the leader also
 // acknowledges the touch of a session that has expired.

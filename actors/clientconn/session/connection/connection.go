@@ -78,6 +78,7 @@ type Conn struct {
 
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
+	lastFrameAt  time.Time       // when it last sent a request or a ping; a delivery to a client that has left is activity too
 
 	leader         sessions.LeaderInfo
 	leaderState    leaderState

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/responder"
+	"troupe/cluster/sessions"
 )
 
 // leaderState says whether a connection may send requests to a leader. It is independent of the connection's State.
@@ -105,6 +106,9 @@ func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
 		return do
 	case hasRequests && c.HasLeaseExpired(now): // the client would get no reply, and has probably given up
 		return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do)
+	case hasRequests && c.isLocalSession && now.Sub(c.lastFrameAt) >= sessions.LeaseTime(c.timeout):
+		// A local session has no lease. Its client may have expired it by itself, and have gone on with a new session.
+		return c.stop(closeWithReason(ClientSilent, "timeout", c.timeout.String()), do)
 	}
 	c.leaderState = hasLeader
 	do = c.resubmit(do)

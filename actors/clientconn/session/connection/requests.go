@@ -61,6 +61,7 @@ func (b *batch) send(c *Conn, do []Effect) []Effect {
 
 // HandleRequests handles requests from the client.
 func (c *Conn) HandleRequests(all []Frame, now time.Time, do []Effect) []Effect {
+	c.lastFrameAt = now
 	do = c.KeepAlive(now, do)
 	switch {
 	case c.state >= Ending:

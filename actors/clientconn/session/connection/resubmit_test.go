@@ -76,6 +76,22 @@ func TestResubmit_SendsNothingOnceTheLeaseHasExpired(t *testing.T) {
 	r.expect("stop: the client has been silent for nearly its session timeout")
 }
 
+func TestResubmit_SendsNothingForALocalSessionThatItsClientMayHaveExpired(t *testing.T) {
+	for silence, want := range map[time.Duration]string{
+		3749 * time.Millisecond: "order 1",
+		3750 * time.Millisecond: "stop: the client has been silent for nearly its session timeout",
+	} {
+		r := serving(t)
+		r.isLocalSession = true
+		r.ask(1, write)
+		r.loseLeader()
+		r.now = r.now.Add(silence)
+		r.KeepAlive(r.now, nil) // a watch event was written to its socket
+		r.findLeader(0)
+		r.expect(want)
+	}
+}
+
 // The reply to the reconfig may arrive while the connection catches up. The write behind it is then all that is unanswered, but
 // the same leader may still commit it.
 func TestResubmit_WaitsForTheLeaderAlsoBehindAReconfig(t *testing.T) {
