@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -28,18 +29,17 @@ type truncatedRecord struct {
 }
 
 // SaveTruncated adds a log's tail to TruncatedFile, where it displaces the oldest records. Of a tail that is too large by
-// itself, the beginning is kept, which is the likeliest to have been acknowledged.
+// itself, the beginning is kept, which is the likeliest to have been acknowledged, and the error says where the copy ends.
 func SaveTruncated(dataDir string, files durable.FileSystem, tail []schema.Record) error {
 	var added strings.Builder
+	var tooLarge error
 	for i := range tail {
 		line, err := formatTruncated(&tail[i])
 		if err != nil {
 			return err
 		}
-		if i == 0 && len(line) > maxTruncatedBytes {
-			return fmt.Errorf("the record %v needs %d bytes, and the file %s holds only %d", tail[i].Zxid, len(line), TruncatedFile.Name, maxTruncatedBytes)
-		}
 		if added.Len()+len(line) > maxTruncatedBytes {
+			tooLarge = fmt.Errorf("the file %s holds only %d bytes, so it lacks the records from %v on", TruncatedFile.Name, maxTruncatedBytes, tail[i].Zxid)
 			break
 		}
 		added.WriteString(line)
@@ -47,12 +47,12 @@ func SaveTruncated(dataDir string, files durable.FileSystem, tail []schema.Recor
 	h := DirOf(dataDir, files)
 	earlier, err := TruncatedFile.readAdvisory(h)
 	if err != nil || strings.HasSuffix(earlier, added.String()) { // each attempt at a snapshot saves the same tail
-		return err
+		return cmp.Or(err, tooLarge)
 	}
 	for len(earlier)+added.Len() > maxTruncatedBytes {
 		_, earlier, _ = strings.Cut(earlier, "\n")
 	}
-	return TruncatedFile.Write(h, earlier+added.String())
+	return cmp.Or(TruncatedFile.Write(h, earlier+added.String()), tooLarge)
 }
 
 func formatTruncated(r *schema.Record) (string, error) {

@@ -34,7 +34,10 @@ func TestSaveTruncated_KeepsTheLatestTailsWithinItsBound(t *testing.T) {
 	if !strings.Contains(save(create(2, large)), `"/of0x1"`) {
 		t.Error("an earlier tail is dropped although it fits")
 	}
-	text := save(create(3, large), create(4, large))
+	if err := SaveTruncated(dir, nil, []schema.Record{create(3, large), create(4, large)}); err == nil || !strings.Contains(err.Error(), "from 0x4 on") {
+		t.Errorf("got %v, want the first record that is not saved", err)
+	}
+	text := save()
 	for path, want := range map[string]bool{`"/of0x2"`: false, `"/of0x3"`: true, `"/of0x4"`: false} {
 		if strings.Contains(text, path) != want {
 			t.Errorf("%s is kept: %t, want %t", path, !want, want)

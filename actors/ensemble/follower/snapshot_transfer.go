@@ -116,7 +116,7 @@ func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
 func (f *Follower) onTailSaved(m *txlog.TailSaved) {
 	if m.Err != nil {
 		f.o.Logger.Warn().Str("code", "uncommitted_tail_not_saved").Err(m.Err).Stringer("first", m.First).Stringer("last", m.Last).
-			Msg("cannot keep a copy of the uncommitted records that the leader lacks; they are dropped anyway")
+			Msg("cannot keep a copy of all uncommitted records that the leader lacks; they are dropped anyway")
 		return
 	}
 	f.o.Logger.Info().Str("code", "uncommitted_tail_saved").Stringer("first", m.First).Stringer("last", m.Last).
