@@ -364,6 +364,7 @@ func (b *Bootstrapper) seedFromStandalone(servers []ProbeResult, listening bool)
 func (b *Bootstrapper) runAgreePhase(servers []ProbeResult, listening bool) Step {
 	members := []initialMember(nil)
 	importers := []initialMember(nil)
+	importEnds := make(map[string]wire.Zxid) // by disk id
 	sees := []string(nil)
 	size := 0
 	restored := b.info.Restore.ID != ""
@@ -375,6 +376,7 @@ func (b *Bootstrapper) runAgreePhase(servers []ProbeResult, listening bool) Step
 		hasOutdatedFiles := s.NodeInfo.IsEmptied && hasBackup
 		if s.NodeInfo.DataImported && !hasOutdatedFiles {
 			importers = append(importers, members[len(members)-1])
+			importEnds[s.NodeInfo.DiskID] = s.NodeInfo.ImportZxid
 		}
 		size = max(size, s.NodeInfo.EnsembleSize)
 		restored = restored && s.NodeInfo.Restore.ID == b.info.Restore.ID
@@ -412,7 +414,7 @@ func (b *Bootstrapper) runAgreePhase(servers []ProbeResult, listening bool) Step
 	if len(importers) > 0 {
 		members = importers
 	}
-	return b.runPromisePhase(newInitialCluster(members), servers)
+	return b.runPromisePhase(newInitialCluster(members).withLatestAsVoter(importEnds), servers)
 }
 
 // runPromisePhase runs the second phase of a bootstrap. This server promises to form the given initial cluster, and becomes a

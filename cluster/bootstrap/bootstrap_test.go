@@ -318,6 +318,29 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 	}
 }
 
+// Two importers begin as a voter and an observer.
+func TestBootstrapper_LatestImportIsAVoter(t *testing.T) {
+	for _, c := range []struct {
+		ends  [2]wire.Zxid
+		voter int
+	}{
+		{ends: [2]wire.Zxid{5, 9}, voter: 1},
+		{ends: [2]wire.Zxid{9, 5}, voter: 0},
+		{ends: [2]wire.Zxid{9, 9}, voter: 0},
+		{ends: [2]wire.Zxid{0, 9}, voter: 0}, // an earlier release, which orders by names alone
+	} {
+		w := newWorld(t, 1, 3)
+		for i, end := range c.ends {
+			w.servers[i].f.info.DataImported = true
+			w.servers[i].f.info.ImportZxid = end
+		}
+		w.rounds(180)
+		if b := w.servers[c.voter].disk.begun; b == nil || b.ID != 1 || len(w.bootstrapped()) != 1 {
+			t.Errorf("%v: got %+v, want exactly one bootstrap, as server 1", c.ends, b)
+		}
+	}
+}
+
 func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181", n) }
 
 func TestBootstrapper_WithTrustEmptyNewServersTakeTheIDsOfLostVoters(t *testing.T) {

@@ -20,6 +20,29 @@ type initialMember struct{ diskID, server string }
 // newInitialCluster orders the initial members by their names.
 func newInitialCluster(members []initialMember) InitialCluster {
 	slices.SortFunc(members, func(a, b initialMember) int { return compareNames(a.server, b.server) })
+	return initialClusterOf(members)
+}
+
+// withLatestAsVoter makes the member with the latest imported data a voter, because an observer cannot lead. ends has the last zxid
+// by disk id. If any is unknown, the order stays as earlier releases expect it.
+func (c InitialCluster) withLatestAsVoter(ends map[string]wire.Zxid) InitialCluster {
+	members := c.members()
+	latest := 0
+	for i, m := range members {
+		if ends[m.diskID] == 0 {
+			return c
+		}
+		if ends[m.diskID] > ends[members[latest].diskID] {
+			latest = i
+		}
+	}
+	if lastVoter := membership.TargetVoterCount(len(members)) - 1; latest > lastVoter {
+		members[latest], members[lastVoter] = members[lastVoter], members[latest]
+	}
+	return initialClusterOf(members)
+}
+
+func initialClusterOf(members []initialMember) InitialCluster {
 	var b strings.Builder
 	for _, s := range members {
 		fmt.Fprintf(&b, "%s %s\n", s.diskID, s.server)

@@ -223,6 +223,15 @@ func (f *Files) LastZxid() (wire.Zxid, error) {
 	return f.snapshots[0].zxid, nil
 }
 
+// EndZxid returns the zxid at which Load ends if no file is damaged.
+func (f *Files) EndZxid() (wire.Zxid, error) {
+	last, err := f.LastZxid()
+	if len(f.snapshots) > 0 {
+		last = max(last, f.snapshots[0].zxid)
+	}
+	return last, err
+}
+
 func lastZxidOfLog(path string) (wire.Zxid, error) {
 	in, err := openLog(path)
 	if err != nil {

@@ -22,6 +22,8 @@ type NodeInfo struct {
 	// DataImported reports that the server's data come from a backup or from Apache ZooKeeper, so other servers may have
 	// the same data. It is also set if the server will import ZooKeeper's files once it is a member.
 	DataImported bool `json:"Imported,omitempty"`
+	// ImportZxid is the end of ZooKeeper's data, if DataImported refers to those. Releases up to 0.11.0 do not send it.
+	ImportZxid wire.Zxid `json:"ImportZxid,omitempty"`
 	// IsEmptied qualifies DataImported: the server has imported those files before, and was emptied since. It imports them
 	// again only if no server has other data.
 	IsEmptied bool `json:"Emptied,omitempty"`

@@ -32,7 +32,14 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 			return peermsg.NodeInfo{DataImported: true, IsEmptied: true}, err
 		}
 		files, err := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
-		return peermsg.NodeInfo{DataImported: files != nil}, err
+		if files == nil || err != nil {
+			return c, err
+		}
+		last, err := files.EndZxid()
+		if err != nil { // the import reports the damage
+			last = 0
+		}
+		return peermsg.NodeInfo{DataImported: true, ImportZxid: last}, nil
 	}
 	c.DataImported = held.ImportedZxid != 0
 	if left {
@@ -57,6 +64,9 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		err = errRecoveryPending
 	}
 	c.Restore = record.RestorePoint
+	if c.Restore.ID == "" {
+		c.ImportZxid = held.ImportedZxid
+	}
 	return c, errors.Join(err, log.Close())
 }
 
