@@ -30,7 +30,7 @@ type LocalState struct {
 	// RecordHash returns the hash of a record of this server's log, or 0 if the log does not have that zxid.
 	RecordHash func(wire.Zxid) (uint64, error)
 	// ImportedTxnHash is RecordHash for the log of the standalone ZooKeeper whose files this server has imported.
-	ImportedTxnHash func(wire.Zxid) (uint64, error)
+	ImportedTxnHash func(wire.Zxid) uint64
 }
 
 // Verdict says whether a peer's data are compatible with this server's.

@@ -30,7 +30,7 @@ func checkStandaloneLogs(own LocalState, peer peermsg.Hello) (Verdict, error) {
 	case theirs.IsStandalone:
 		mine.Records.HashAtOthersEnd, err = own.RecordHash(end.Zxid)
 	case isStandaloneImport(peer):
-		mine.Records.HashAtOthersEnd, err = own.ImportedTxnHash(end.Zxid)
+		mine.Records.HashAtOthersEnd = own.ImportedTxnHash(end.Zxid)
 	}
 	if err != nil {
 		return Unreadable, fmt.Errorf("cannot compare the log with that of server %d: %w", peer.Server, err)

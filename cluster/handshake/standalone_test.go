@@ -89,7 +89,7 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 			}
 			return c.hash, nil
 		}}
-		own.ImportedTxnHash = own.RecordHash
+		own.ImportedTxnHash = func(wire.Zxid) uint64 { return c.hash }
 		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
 			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
 		}

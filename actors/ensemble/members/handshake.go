@@ -208,7 +208,11 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	}
 	hasNoEnsemble := second.ClusterID == "" || second.ClusterID == node.ImportedClusterID
 	if !first.Leaderless && first.ClusterID != "" && second.Leaderless && hasNoEnsemble {
-		return reason.OtherDataThanEnsemble.New(describeHello(first), describeHello(second), fmt.Sprint("server ", second.Server))
+		kind := reason.OtherDataThanEnsemble
+		if second.ClusterID == node.ImportedClusterID && second.Restore.ID == "" {
+			kind = reason.OtherImportThanEnsemble
+		}
+		return kind.New(describeHello(first), describeHello(second), fmt.Sprint("server ", second.Server))
 	}
 	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
 }

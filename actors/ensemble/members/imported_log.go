@@ -23,7 +23,7 @@ type importedLog struct {
 // maxCachedHashes is more than the members of any ensemble, each of which asks for one zxid.
 const maxCachedHashes = 256
 
-// load summarizes the log. Damage in it must not stop a server that has its own data by now.
+// load summarizes the log for this server's handshakes.
 func (l *importedLog) load(data *logreplay.Data) {
 	if !origin.IsStandaloneImport(data.Log().EpochHistory(), data.OwnImportZxid) {
 		return
@@ -32,42 +32,37 @@ func (l *importedLog) load(data *logreplay.Data) {
 	if logreplay.LogEnd(data.Log()) != data.OwnImportZxid { // peers now compare their logs with the ensemble's history
 		return
 	}
-	files, err := l.files()
+	l.summary.FirstZxid, l.summary.LastTxnHash = l.read(data.OwnImportZxid)
+}
+
+// read returns where the logs begin, and the hash of a transaction. Both are 0 if they are unknown.
+func (l *importedLog) read(z wire.Zxid) (first wire.Zxid, hash uint64) {
+	files, err := zookeeper.FindFilesIn(l.o.Persistence.Files, l.o.Config.DataDir, l.o.Config.DataLogDir)
 	if err == nil && files != nil {
-		l.summary.FirstZxid = files.FirstLoggedZxid()
-		l.summary.LastTxnHash, err = files.TxnHash(data.OwnImportZxid)
+		first = files.FirstLoggedZxid()
+		hash, err = files.TxnHash(z)
 	}
-	if err != nil {
+	if err != nil { // the server has its own data by now, so that must stop neither it nor a link to a member
 		l.o.Log.Warn().Str("code", "import_log_unreadable").Err(err).
 			Msg("cannot read ZooKeeper's transaction log, so the imported data cannot be compared with other copies of those files")
 	}
+	return first, hash
 }
 
-func (l *importedLog) files() (*zookeeper.Files, error) {
-	return zookeeper.FindFilesIn(l.o.Persistence.Files, l.o.Config.DataDir, l.o.Config.DataLogDir)
-}
-
-// txnHash returns the hash of an imported transaction, or 0 if ZooKeeper's files lack it.
-func (l *importedLog) txnHash(z wire.Zxid) (uint64, error) {
+// txnHash returns the hash of an imported transaction, or 0 if it is unknown.
+func (l *importedLog) txnHash(z wire.Zxid) uint64 {
 	if z > l.summary.LastZxid {
-		return 0, nil
+		return 0
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if hash, isCached := l.hashes[z]; isCached {
-		return hash, nil
-	}
-	files, err := l.files()
-	if files == nil || err != nil {
-		return 0, err
-	}
-	hash, err := files.TxnHash(z)
-	if err != nil {
-		return 0, err
+	hash, isCached := l.hashes[z]
+	if isCached {
+		return hash
 	}
 	if l.hashes == nil || len(l.hashes) >= maxCachedHashes {
 		l.hashes = make(map[wire.Zxid]uint64)
 	}
-	l.hashes[z] = hash
-	return hash, nil
+	_, l.hashes[z] = l.read(z)
+	return l.hashes[z]
 }

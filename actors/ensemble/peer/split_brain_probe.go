@@ -150,7 +150,7 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	case node.FirstElectionWaits:
 		return cmp.Or(diverged, p.explainWait(d.Wait))
 	case node.QuorumDataLost:
-		return reason.QuorumDataLost.New()
+		return p.conflictOr(reason.QuorumDataLost.New(), d.Unreachable)
 	case node.StandaloneDataDiffers:
 		return reason.StandaloneDataDiffer.New(p.o.Self, d.Peer, reason.DescribeLogs(p.lineage(), p.node.LastLineage(d.Peer)))
 	case node.PeersDataDiffer:

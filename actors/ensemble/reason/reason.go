@@ -197,6 +197,8 @@ const (
 	OtherDataThanEnsemble
 	// ImportedDataDiffer is StandaloneDataDiffer for two servers that have imported the files of a standalone ZooKeeper.
 	ImportedDataDiffer
+	// OtherImportThanEnsemble is OtherDataThanEnsemble for a server that would import the same files again.
+	OtherImportThanEnsemble
 	numKinds
 )
 
@@ -297,6 +299,10 @@ var reasonTexts = [numKinds]reasonText{
 	OtherDataThanEnsemble: {"cluster_id_mismatch",
 		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the latter; nothing is deleted",
 		"stop %v, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it again. " +
+			"It then copies the data of the ensemble"},
+	OtherImportThanEnsemble: {"cluster_id_mismatch",
+		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the imported ones; nothing is deleted",
+		"stop %v, move the subdirectories 'troupe' and 'version-2' of its dataDir and dataLogDir to a safe place, and start it again. " +
 			"It then copies the data of the ensemble"},
 	Starting:    {"starting", "this server does not serve clients yet", ""},
 	Restarting:  {"restarting", "this server is restarting after a failure: %v", ""},

@@ -60,6 +60,12 @@ func TestEnsemble_ComparesTheFilesOfStandaloneZooKeepers(t *testing.T) {
 				c.has(i, "/old", "/new")
 			}
 		},
+		"also beside an empty voter": func(c *cluster) {
+			require.NoError(c.T, os.RemoveAll(older.zooKeeperFiles()))
+			c.startWithoutWaiting(servers.Troupe, 0, 1, 2)
+			fork.awaitUnavailable("choose the server whose data to keep")
+			original.awaitUnavailable("choose the server whose data to keep")
+		},
 		"older copies need no decision": func(c *cluster) {
 			require.NoError(c.T, errors.Join(os.RemoveAll(fork.zooKeeperFiles()), os.CopyFS(fork.zooKeeperFiles(), os.DirFS(older.zooKeeperFiles()))))
 			c.startAndServe(0, 1, 2)
@@ -74,11 +80,10 @@ func TestEnsemble_ComparesTheFilesOfStandaloneZooKeepers(t *testing.T) {
 				defer func() { s.config = config }()
 			}
 			c.startAndServe(1, 2)
-			c.has(1, "/load")
 			c.startWithoutWaiting(servers.Troupe, 0)
-			original.awaitUnavailable("have different data")
+			original.awaitUnavailable("move the subdirectories 'troupe' and 'version-2' of its")
 			c.kill(0)
-			c.empty(0)
+			giveUp(0)
 			c.startAndServe(0)
 			c.has(0, "/load")
 		},

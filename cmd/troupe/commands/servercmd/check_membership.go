@@ -25,7 +25,7 @@ func (r *checkReport) checkFormerSize(cfg *config.Config) {
 
 // standaloneDataNote announces a refusal that depends on the other servers' disks, which the check cannot see.
 const standaloneDataNote = "The first election compares this server's standalone data with those of the other voters. " +
-	"If they differ or cannot be compared, the servers wait until you choose one and empty the others. Empty servers are not affected."
+	"If they differ or cannot be compared, the servers refuse each other until you choose one and empty the others. Empty servers are not affected."
 
 // checkFirstElection announces what can stop the first election of an ensemble.
 func (r *checkReport) checkFirstElection(cfg *config.Config, data logreplay.VerifyResult) {
@@ -35,7 +35,7 @@ func (r *checkReport) checkFirstElection(cfg *config.Config, data logreplay.Veri
 	record, _ := metadata.LoadRestoreRecord(cfg.DataDir, nil) // the check of the data reports a damaged file
 	if data.IsUnserved && record.Recovery != nil && record.Recovery.Log == nil {
 		fmt.Fprintln(r.errs, "warning: an earlier release has recovered these data, and the first election has not ended. "+
-			"Servers that this release recovers refuse them: run 'troupe ensemble recover' with the same release on all servers")
+			"Servers that this release recovers refuse them. If there are any, run 'troupe ensemble recover --undo' here, and recover again")
 	}
 }
 

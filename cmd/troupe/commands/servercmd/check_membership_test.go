@@ -99,7 +99,7 @@ func TestCheck_WarnsOfAnUnfinishedRecoveryByAnEarlierRelease(t *testing.T) {
 		var warnings strings.Builder
 		r := &checkReport{out: io.Discard, errs: &warnings}
 		r.checkFirstElection(&cfg, logreplay.VerifyResult{IsUnserved: c.isUnserved})
-		if strings.Contains(warnings.String(), "with the same release") != c.warns {
+		if strings.Contains(warnings.String(), "recover --undo") != c.warns {
 			t.Errorf("%s: got %q, want a warning: %t", name, &warnings, c.warns)
 		}
 	}
