@@ -17,19 +17,37 @@ func (c *ResubmissionCounts) add(o ResubmissionCounts) {
 	c.ToPreviousRelease += o.ToPreviousRelease
 }
 
+// uncovered returns the circumstances under which nothing was resubmitted.
+func (c *ResubmissionCounts) uncovered() (names []string) {
+	for field, count := range reflect.ValueOf(*c).Fields() {
+		if count.IsZero() {
+			names = append(names, field.Name)
+		}
+	}
+	return names
+}
+
 // TestSim_ClientsDoNotNoticeInterruptions also checks that the long form has resubmitted writes under all circumstances.
 func TestSim_ClientsDoNotNoticeInterruptions(t *testing.T) {
-	sum := runScenario(t, Interruptions, 40)
+	const seeds = 40
+	sum := runScenario(t, Interruptions, seeds)
 	if sum.Resubmissions.All == 0 {
 		t.Error("no write was resubmitted")
 	}
 	if !servertest.LongTestsEnabled() {
 		return
 	}
-	for field, count := range reflect.ValueOf(sum.Resubmissions).Fields() {
-		if count.IsZero() {
-			t.Errorf("no resubmission counts as %s", field.Name)
+	// Few seeds have an observer that resubmits, so a batch of new seeds may need more of them.
+	first := number(t, "TROUPE_SIM_FIRST", 0)
+	for seed := first + seeds; seed < first+10*seeds && sum.Resubmissions.uncovered() != nil; seed++ {
+		r, err := Run(Options{Seed: uint64(seed), Scenario: Interruptions})
+		if err != nil {
+			t.Errorf("seed %d: %v", seed, err)
 		}
+		sum.add(r)
+	}
+	if missing := sum.Resubmissions.uncovered(); missing != nil {
+		t.Errorf("no resubmission counts as %v", missing)
 	}
 	if sum.SnapshotTransfers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 || sum.UpgradedSessions == 0 {
 		t.Errorf("some kinds of events never occurred: %+v", sum)

@@ -114,8 +114,17 @@ func (w *world) endSplitBrain() bool {
 	}
 	w.tracef("REMEDY: keep the group of %s", keep.address())
 	w.summarize("the operator keeps the group of %s, and stops the others", keep.address())
+	// The emptied servers get the server.N lines of the side that stays. With their own, they would bootstrap again.
+	takesOver := keep.isClone && !keep.selfManaged
+	if takesOver {
+		w.listedAt = keep.listedAt
+	}
 	for _, n := range discard {
 		w.moveDataAndRejoin(n, false)
+		if takesOver && !n.isClone && keep.addresses()[n.id] != n.address() {
+			w.stop(n)
+			n.decommissioned = true
+		}
 	}
 	return true
 }
