@@ -199,6 +199,22 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 	e.is("1 2 4 / 3")
 }
 
+func TestAutopilot_KeepsAServingMemberWhoseIDAFormerMemberOfAnotherEnsembleHas(t *testing.T) {
+	e := begin(t, 3, 0)
+	e.pass(time.Minute)
+	q, err := membership.RequestIn(peermsg.NodeInfo{Request: peermsg.RequestJoin, ID: 2, DiskID: "other", ServerLine: "other:2888:3888;2181"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 5 {
+		if _, why := e.k.HandleRequest(q, e.v); !strings.Contains(why, "another server has its id 2") {
+			t.Errorf("the join was not refused: %q", why)
+		}
+		e.pass(time.Second)
+	}
+	e.is("1 2 3")
+}
+
 // TestAutopilot_GivesWipedServerANewID: a server that has lost its disk rejoins at its old address with a new id.
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)

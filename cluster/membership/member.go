@@ -51,12 +51,15 @@ type Request struct {
 	Line   Server                    // the addresses of a server that joins
 	ID     wire.ServerID             // id of a server that leaves or rejoins
 	Forced bool                      // a leave on behalf of a member that is down; void if that member is serving
+	// HasLeft means that the server that joins has its id from an ensemble that it has left, which need not be this one.
+	HasLeft bool
 }
 
 // RequestIn returns the request in a discovery message.
 func RequestIn(info peermsg.NodeInfo) (q Request, err error) {
 	q = Request{Kind: info.Request, DiskID: info.DiskID, ID: info.ID}
 	if q.Kind == peermsg.RequestJoin {
+		q.HasLeft = info.ID != 0 && !info.IsMember
 		q.Line, err = ParseServer(info.ServerLine)
 	}
 	return q, err
