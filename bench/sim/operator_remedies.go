@@ -114,14 +114,14 @@ func (w *world) endSplitBrain() bool {
 	}
 	w.tracef("REMEDY: keep the group of %s", keep.address())
 	w.summarize("the operator keeps the group of %s, and stops the others", keep.address())
-	// The emptied servers get the server.N lines of the side that stays. With their own, they would bootstrap again.
-	takesOver := keep.isClone && !keep.selfManaged
-	if takesOver {
+	// The emptied servers get the server.N lines of the side that stays. With their own, a majority would bootstrap again.
+	wouldBootstrap := !keep.selfManaged && len(discard) > len(w.voters)/2
+	if wouldBootstrap && keep.isClone {
 		w.listedAt = keep.listedAt
 	}
 	for _, n := range discard {
 		w.moveDataAndRejoin(n, false)
-		if takesOver && !n.isClone && keep.addresses()[n.id] != n.address() {
+		if wouldBootstrap && !n.isClone && keep.addresses()[n.id] != n.address() {
 			w.stop(n)
 			n.decommissioned = true
 		}
@@ -200,7 +200,7 @@ func (n *node) followBootstrapRemedy() bool {
 	case bootstrap.PeersUnreachable:
 		return w.startOthers() || n.stopLeftoverCaller() || n.forgetStopped()
 	case bootstrap.JoinPending:
-		return w.startOthers()
+		return w.startOthers() || n.giveUpTakenID()
 	case bootstrap.MembersUnreachable:
 		return w.startOthers() || n.correctSeeds() || w.publishMembers() || w.startOver()
 	case bootstrap.Leaderless, bootstrap.PromisedPeersMissing:
@@ -226,6 +226,17 @@ func (n *node) followBootstrapRemedy() bool {
 	default:
 		return false
 	}
+	return true
+}
+
+// giveUpTakenID empties a server that has left its ensemble, and whose id a serving member of the one that it asks to join has.
+func (n *node) giveUpTakenID() bool {
+	leader := n.w.nodeAt(n.waitCause.Addresses[0])
+	hasID := func(o *node) bool { return o.id == n.disk.memberState.ServerID }
+	if !n.disk.memberState.HasLeft || n.waitCause.Detail == "" || leader == nil || !slices.ContainsFunc(leader.servingGroup(), hasID) {
+		return false
+	}
+	n.w.moveDataAndRejoin(n, false)
 	return true
 }
 
