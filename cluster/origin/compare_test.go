@@ -29,6 +29,7 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 	first := peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 1})
 	second := first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 2})
 	rival := first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 3})
+	elsewhere := peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 4})
 	member := func(h peermsg.EpochHistory, committed, last wire.Zxid) Log {
 		return Log{History: h, CommittedZxid: committed, LastZxid: last}
 	}
@@ -36,35 +37,40 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 		a, b Log
 		want Relation
 	}{
-		"an empty log":                      {alone(9, run), Log{}, Contains},
-		"an identical clone":                {alone(9, run), alone(9, run), Same},
-		"an older clone":                    {alone(9, run.Begin(7, 8)), alone(5, run), Contains},
-		"one that has only started":         {alone(9, run), alone(5, run.Begin(5, 8)), Contains},
-		"one that has written":              {alone(9, run), alone(6, run.Begin(5, 8)), Fork},
-		"unrelated data":                    {alone(9, run), alone(5, peermsg.StandaloneRuns{}.Begin(0, 8)), Fork},
-		"an earlier release wrote only one": {alone(9, run), alone(5, upgraded), Fork},
-		"an earlier release wrote both":     {alone(9, upgraded), alone(5, upgraded.Begin(5, 8)), Incomparable},
-		"only one has runs":                 {alone(9, nil), alone(5, run), Incomparable},
-		"the same last record":              {hashed(alone(5, nil), 0, 2, 0), hashed(alone(5, nil), 0, 2, 0), Same},
-		"another last record":               {hashed(alone(5, run), 0, 2, 0), hashed(alone(5, run), 0, 3, 0), Fork},
-		"another first record":              {hashed(alone(9, nil), 1, 0, 0), hashed(alone(5, nil), 2, 0, 0), Fork},
-		"the longer log has the record":     {hashed(alone(9, nil), 1, 4, 2), hashed(alone(5, nil), 1, 2, 0), Contains},
-		"it has trimmed the record":         {hashed(alone(9, nil), 0, 4, 0), hashed(alone(5, nil), 1, 2, 0), Incomparable},
-		"its server compares the record":    {comparing(5), hashed(alone(5, nil), 1, 2, 0), Contains},
-		"its server has trimmed the record": {comparing(6), hashed(alone(5, nil), 1, 2, 0), Incomparable},
-		"a clone from before any write":     {imported(7, z(2, 3)), imported(7, z(2, 0)), Contains},
-		"clones of one import":              {imported(7, z(2, 3)), imported(7, z(2, 1)), Incomparable},
-		"two imports":                       {imported(7, z(2, 3)), imported(8, z(2, 0)), Fork},
-		"an import and plain data":          {imported(7, z(2, 3)), alone(5, nil), Fork},
-		"a member that lags":                {member(second, z(2, 1), z(2, 1)), member(first, z(1, 3), z(1, 3)), Contains},
-		"an uncommitted tail":               {member(second, z(2, 1), z(2, 1)), member(first, z(1, 5), z(1, 9)), Contains},
-		"a committed tail":                  {member(second, z(2, 1), z(2, 1)), member(first, z(1, 6), z(1, 9)), Fork},
-		"a tenure without a record":         {member(first, z(1, 9), z(1, 9)), member(second, z(1, 5), z(1, 5)), Contains},
-		"an epoch that was used twice":      {member(second, z(2, 5), z(2, 5)), member(rival, z(2, 1), z(2, 1)), Fork},
-		"one leader has synchronized both":  {member(second, z(2, 1), z(2, 1)), member(first, 9, 9), Contains},
-		"it has not verified a clone":       {member(second, z(2, 1), z(2, 1)), member(first, 9, 9).AsStandalone(), Incomparable},
-		"the history is too short":          {member(second[2:], z(2, 1), z(2, 1)), member(first, z(1, 3), z(1, 3)), Incomparable},
+		"an empty log":                       {alone(9, run), Log{}, Contains},
+		"an identical clone":                 {alone(9, run), alone(9, run), Same},
+		"an older clone":                     {alone(9, run.Begin(7, 8)), alone(5, run), Contains},
+		"one that has only started":          {alone(9, run), alone(5, run.Begin(5, 8)), Contains},
+		"one that has written":               {alone(9, run), alone(6, run.Begin(5, 8)), Fork},
+		"unrelated data":                     {alone(9, run), alone(5, peermsg.StandaloneRuns{}.Begin(0, 8)), Fork},
+		"an earlier release wrote only one":  {alone(9, run), alone(5, upgraded), Fork},
+		"an earlier release wrote both":      {alone(9, upgraded), alone(5, upgraded.Begin(5, 8)), Incomparable},
+		"only one has runs":                  {alone(9, nil), alone(5, run), Incomparable},
+		"the same last record":               {hashed(alone(5, nil), 0, 2, 0), hashed(alone(5, nil), 0, 2, 0), Same},
+		"another last record":                {hashed(alone(5, run), 0, 2, 0), hashed(alone(5, run), 0, 3, 0), Fork},
+		"another first record":               {hashed(alone(9, nil), 1, 0, 0), hashed(alone(5, nil), 2, 0, 0), Fork},
+		"the longer log has the record":      {hashed(alone(9, nil), 1, 4, 2), hashed(alone(5, nil), 1, 2, 0), Contains},
+		"it has trimmed the record":          {hashed(alone(9, nil), 0, 4, 0), hashed(alone(5, nil), 1, 2, 0), Incomparable},
+		"its server compares the record":     {comparing(5), hashed(alone(5, nil), 1, 2, 0), Contains},
+		"its server has trimmed the record":  {comparing(6), hashed(alone(5, nil), 1, 2, 0), Incomparable},
+		"a clone from before any write":      {imported(7, z(2, 3)), imported(7, z(2, 0)), Contains},
+		"clones of one import":               {imported(7, z(2, 3)), imported(7, z(2, 1)), Incomparable},
+		"two imports":                        {imported(7, z(2, 3)), imported(8, z(2, 0)), Fork},
+		"an import and plain data":           {imported(7, z(2, 3)), alone(5, nil), Fork},
+		"a member that lags":                 {member(second, z(2, 1), z(2, 1)), member(first, z(1, 3), z(1, 3)), Contains},
+		"an uncommitted tail":                {member(second, z(2, 1), z(2, 1)), member(first, z(1, 5), z(1, 9)), Contains},
+		"a committed tail":                   {member(second, z(2, 1), z(2, 1)), member(first, z(1, 6), z(1, 9)), Fork},
+		"a tenure without a record":          {member(first, z(1, 9), z(1, 9)), member(second, z(1, 5), z(1, 5)), Contains},
+		"an epoch that was used twice":       {member(second, z(2, 5), z(2, 5)), member(rival, z(2, 1), z(2, 1)), Fork},
+		"one leader has synchronized both":   {member(second, z(2, 1), z(2, 1)), member(first, 9, 9), Contains},
+		"another leader has synchronized it": {member(second, z(2, 1), z(2, 1)), member(elsewhere, 9, 9), Incomparable},
+		"its leader may not have kept it":    {member(second, z(2, 1), z(2, 1)), member(first[1:], 9, 9), Incomparable},
+		"it has not verified a clone":        {member(second, z(2, 1), z(2, 1)), member(first, 9, 9).AsStandalone(), Incomparable},
+		"the history is too short":           {member(second[2:], z(2, 1), z(2, 1)), member(first, z(1, 3), z(1, 3)), Incomparable},
 	} {
+		if needsChoice := c.want == Fork || c.want == Incomparable; c.want.MayLoseWrites() != needsChoice {
+			t.Errorf("%s: MayLoseWrites = %t, want %t", name, !needsChoice, needsChoice)
+		}
 		reverse := c.want
 		if reverse == Contains {
 			reverse = ContainedIn

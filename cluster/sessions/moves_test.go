@@ -147,6 +147,23 @@ func TestMove_WaitsForAnEchoOnlyWhileOneMayCome(t *testing.T) {
 	}
 }
 
+func TestMove_TakesOnlyItsOwnEchoForAProof(t *testing.T) {
+	f := newMoveFixture(t)
+	f.silent[2] = true
+	f.connect(3)
+	generation := f.leader.held[0].reply.Generation
+	echo := func(from wire.ServerID, session wire.SessionID, g schema.SessionGeneration) {
+		notice := &peermsg.SessionMovedNotice{JoinAttemptID: peermsg.JoinAttemptID(from), Session: session, Generation: g}
+		f.perform(f.leader.Received(from, notice, 0, nil))
+	}
+	echo(3, f.session, generation)
+	echo(2, f.session+1, generation)
+	echo(2, f.session, generation-1)
+	f.expect()
+	echo(2, f.session, generation)
+	f.expect(true)
+}
+
 func TestMaxHold_GrowsWithThePeerTimeoutWithinTheSessionTimeout(t *testing.T) {
 	for _, c := range []struct {
 		peerTimeout   time.Duration

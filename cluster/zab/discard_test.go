@@ -95,3 +95,41 @@ func TestFollower_StoresOnlyItsLeadersRuns(t *testing.T) {
 		wantEqual(t, "the runs", stored, leaders)
 	}
 }
+
+// Earlier releases drop the link at a message that they cannot decode.
+func TestLeader_SendsItsRunsOnlyToALearnerThatReadsThem(t *testing.T) {
+	for _, readsRuns := range []bool{false, true} {
+		p := Position{Config: quorum.Config{Voters: serverIDs("123")}, ClusterID: "e", LogIntact: true, LastZxid: 5, CommittedZxid: 5,
+			EpochEnds: []wire.Zxid{5}, Runs: peermsg.StandaloneRuns{}.Begin(0, 7)}
+		l := NewLeader(Options{Self: 1, TenureID: 8, ClusterVersion: schema.MaxClusterVersion}, p)
+		info := infoWithVersion(2, p, true, schema.MaxClusterVersion)
+		info.ReadsRuns = readsRuns
+		var out []Effect
+		for _, e := range []Event{Start{}, Received{From: 2, Message: info}, AcceptedEpochStored{1},
+			Received{From: 2, Message: &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 1, NewlyAccepted: true, LogPosition: info.LogPosition}}} {
+			out = l.Step(e, out)
+		}
+		var hasHistory, hasRuns bool
+		for _, e := range out {
+			send, _ := e.(Send)
+			switch send.Message.(type) {
+			case *peermsg.TenureHistory:
+				hasHistory = true
+			case *peermsg.RunHistory:
+				hasRuns = true
+			}
+		}
+		wantEqual(t, "the history is sent", hasHistory, true)
+		wantEqual(t, "the runs are sent", hasRuns, readsRuns)
+	}
+}
+
+func TestFollower_VotesOnlyForTheSoleVoterThatItHasStored(t *testing.T) {
+	config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(quorum.Config{Voters: serverIDs("2")}.Rules())
+	mustBeValidRules(err)
+	for leader, want := range map[wire.ServerID]bool{2: true, 3: false} {
+		f := NewFollower(FollowerOptions{Self: 1, Leader: leader}, Position{Config: config, LostLog: true}, nil)
+		info := firstEffect[Send](f.Step(Start{}, nil)).Message.(*peermsg.FollowerInfo)
+		wantEqual(t, "it votes", info.Voter, want)
+	}
+}
