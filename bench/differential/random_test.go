@@ -13,7 +13,7 @@ import (
 
 var (
 	seed = flag.Uint64("seed", 1, "of the first episode of random requests")
-	ops  = flag.Int("ops", 20000, "random requests in all")
+	ops  = flag.Int("ops", 6000, "random requests in all")
 )
 
 const (

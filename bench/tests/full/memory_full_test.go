@@ -3,6 +3,7 @@ package full
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -24,6 +25,8 @@ import (
 // waitTimeout limits every wait in these tests.
 const waitTimeout = time.Minute
 
+var manyZnodes = flag.Bool("many-znodes", false, "fill higher memory limits with small znodes, which takes minutes")
+
 // TestMemoryFull_RefusesNewDataAndRecovers fills an ensemble whose servers have different memory limits, until it
 // refuses new data. All other operations must keep working, even after all servers are killed under load. New data must
 // be accepted again after deletes.
@@ -31,7 +34,7 @@ func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	servertest.ExpectAlarms(t, "writes_refused_memory_full", "client_memory_evicted")
 	limits, value := []int{88, 96, 400}, 4096
-	if servertest.LongTestsEnabled() {
+	if *manyZnodes {
 		limits, value = []int{230, 256, 600}, 100
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

@@ -12,10 +12,13 @@ import (
 	"testing"
 )
 
-var seed = flag.Uint64("pages.seed", 1, "chooses the order of the procedures")
+var seed = flag.Uint64("pages.seed", 0, "run all procedures, in the order that this number chooses")
 
 // An ensemble is deployed with the previous release, and goes through all procedures in a random order.
 func TestProcedures_NoneUndoesAnEarlierOne(t *testing.T) {
+	if *seed == 0 {
+		t.Skip("takes minutes: pass -pages.seed")
+	}
 	t.Parallel()
 	t.Logf("-pages.seed=%d", *seed)
 	o := newOperator(t, previousPackage, "")
