@@ -87,18 +87,25 @@ func TestJudge_FilesOfAStandaloneZooKeeperWaitAsStandaloneData(t *testing.T) {
 	}
 	files := imported(5, nil)
 	member := imported(wire.MakeZxid(1, 5), nil)
+	clone := func(last wire.Zxid, cluster string) Server {
+		history := peermsg.EpochHistory{}.AppendAfter(6, peermsg.LeaderTenure{First: 1, Number: 1})
+		return Server{Origin: Of(peermsg.LogPosition{LastZxid: last, LogIntact: true}, Stored{ClusterID: cluster, History: history}), Answers: true}
+	}
 	backup := imported(5, peermsg.EpochHistory{{Number: 1}})
 	for name, c := range map[string]struct {
 		servers servers
 		waited  int
 		want    Cause
 	}{
-		"a voter is silent":           {servers{1: files, 2: files}, 0, SilentVoters},
-		"it has been waited for":      {servers{1: files, 2: files}, 1, NoWait},
-		"it has shown later data":     {servers{1: files, 2: files, 3: stopped(imported(6, nil))}, 1, SilentWithData},
-		"its link was refused":        {servers{1: files, 2: files, 3: {HasUnseenData: true}}, 1, SilentWithData},
-		"the files of an ensemble":    {servers{1: member, 2: member}, 0, NoWait},
-		"a backup of a single server": {servers{1: backup, 2: backup}, 0, NoWait},
+		"a voter is silent":                  {servers{1: files, 2: files}, 0, SilentVoters},
+		"it has been waited for":             {servers{1: files, 2: files}, 1, NoWait},
+		"it has shown later data":            {servers{1: files, 2: files, 3: stopped(imported(6, nil))}, 1, SilentWithData},
+		"its link was refused":               {servers{1: files, 2: files, 3: {HasUnseenData: true}}, 1, SilentWithData},
+		"clones lack a part of the original": {servers{1: clone(5, ""), 2: clone(5, "")}, 0, SilentVoters},
+		"they have all of it":                {servers{1: clone(6, ""), 2: clone(5, "")}, 0, NoWait},
+		"members lag":                        {servers{1: clone(5, "e"), 2: clone(5, "e")}, 0, NoWait},
+		"the files of an ensemble":           {servers{1: member, 2: member}, 0, NoWait},
+		"a backup of a single server":        {servers{1: backup, 2: backup}, 0, NoWait},
 	} {
 		v := View{Self: 1, Servers: c.servers, Waited: c.waited}
 		v.Config.Voters = ids{1, 2, 3}

@@ -25,7 +25,9 @@ const (
 type Origin struct {
 	Kind Kind
 	peermsg.LogPosition
-	FromStandalone bool // the Imported data are the files of a standalone ZooKeeper, so any other voter may have a later copy
+	// FromStandalone means that another voter may have committed later records alone. The data are the Imported files of a
+	// standalone ZooKeeper, or those of a Member that began as a clone, and has only a part of its original's log.
+	FromStandalone bool
 }
 
 // Stored is what a server's disk and file say about its log, apart from the position.
@@ -55,6 +57,8 @@ func Of(p peermsg.LogPosition, s Stored) Origin {
 		o.FromStandalone = IsStandaloneImport(s.History, p.LastZxid)
 	case s.isStandalone(p):
 		o.Kind = Standalone
+	default:
+		o.FromStandalone = s.isUnfinishedClone(p)
 	}
 	return o
 }
@@ -69,6 +73,14 @@ func (s Stored) isStandalone(p peermsg.LogPosition) bool {
 		return false
 	}
 	return p.CurrentEpoch == 0 || len(s.History) > 0
+}
+
+// isUnfinishedClone reports whether a log has joined no ensemble yet, and ends before the standalone log from which its first
+// leader has continued. Suppose that the original ends at 0x80, and sends its checkpoint at 0x7f to two clones. They are a quorum
+// of intact logs, and yet only the original has the acknowledged write 0x80.
+func (s Stored) isUnfinishedClone(p peermsg.LogPosition) bool {
+	kept, isKnown := s.History.LastKeptUpTo(p.CurrentEpoch)
+	return s.ClusterID == "" && isKnown && p.LastZxid < kept
 }
 
 // Announced is what a peer's handshake says about its log.

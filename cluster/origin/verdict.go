@@ -100,7 +100,7 @@ func (v View) Judge(id wire.ServerID) Verdict {
 	if v.bootstraps(candidate) {
 		kind = Empty
 	}
-	if kind == Member && v.answersWithQuorum(func(s Server) bool { return s.Kind == Member }) {
+	if kind == Member && !candidate.FromStandalone && v.answersWithQuorum(func(s Server) bool { return s.Kind == Member }) {
 		return verdict
 	}
 	// If an empty member may be the candidate of a server with data, the candidate's own ensemble has written those.
