@@ -32,6 +32,8 @@ func (w *world) cloneServer(n *node, d disk) *node {
 		w.watchOriginal(n, c)
 		// A copy of a former sole voter needs nobody's vote, and a restored ensemble is not its own any more.
 		w.splitBrainPossible = w.splitBrainPossible || c.isRunningMember() && c.lineage().IsSoleVoter && c.disk.ensemble != n.disk.ensemble
+		// Servers that have all moved find each other one by one, as after a partition, so each may first reach another copy.
+		w.splitBrainPossible = w.splitBrainPossible || !n.alive && w.plan.includes(MoveAllServers)
 	}
 	return c
 }
