@@ -28,7 +28,7 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 	}
 	first := peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 1})
 	second := first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 2})
-	rival := first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 3})
+	forked := first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 3})
 	elsewhere := peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 4})
 	member := func(h peermsg.EpochHistory, committed, last wire.Zxid) Log {
 		return Log{History: h, CommittedZxid: committed, LastZxid: last}
@@ -61,7 +61,7 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 		"an uncommitted tail":                {member(second, z(2, 1), z(2, 1)), member(first, z(1, 5), z(1, 9)), Contains},
 		"a committed tail":                   {member(second, z(2, 1), z(2, 1)), member(first, z(1, 6), z(1, 9)), Fork},
 		"a tenure without a record":          {member(first, z(1, 9), z(1, 9)), member(second, z(1, 5), z(1, 5)), Contains},
-		"an epoch that was used twice":       {member(second, z(2, 5), z(2, 5)), member(rival, z(2, 1), z(2, 1)), Fork},
+		"an epoch that was used twice":       {member(second, z(2, 5), z(2, 5)), member(forked, z(2, 1), z(2, 1)), Fork},
 		"one leader has synchronized both":   {member(second, z(2, 1), z(2, 1)), member(first, 9, 9), Contains},
 		"another leader has synchronized it": {member(second, z(2, 1), z(2, 1)), member(elsewhere, 9, 9), Incomparable},
 		"its leader may not have kept it":    {member(second, z(2, 1), z(2, 1)), member(first[1:], 9, 9), Incomparable},
