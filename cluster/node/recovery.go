@@ -11,7 +11,7 @@ import (
 
 // recoveryState is what a server knows of the disks that take part in a recovery, which package restore describes.
 type recoveryState struct {
-	recoveries       map[wire.ServerID]*peermsg.Recovery // of this server, and of each member as of its last handshake or probe
+	recoveries       map[wire.ServerID]*peermsg.Recovery // of this server at its start, and of each member as of its last handshake or probe
 	reportedRecovery bool
 }
 
@@ -40,14 +40,12 @@ func (m *Machine) reportRecovery() []Effect {
 }
 
 // WasRecoveredBefore reports whether this server or a member that it has met descends from a completed recovery.
-// 'troupe ensemble recover' then does nothing without --again.
-func (m *Machine) WasRecoveredBefore() bool {
-	for _, r := range m.recoveries {
-		if r != nil && (!r.Pending || len(r.Origins) > 1) {
-			return true
-		}
-	}
-	return false
+// 'troupe ensemble recover' then does nothing without --again. This server's own record comes from f, because the server
+// whose disk is chosen completes its recovery without a restart of the Machine.
+func (m *Machine) WasRecoveredBefore(f LocalState) bool {
+	return slices.ContainsFunc(append(slices.Collect(maps.Values(m.recoveries)), f.Recovery), func(r *peermsg.Recovery) bool {
+		return r != nil && (!r.Pending || len(r.Origins) > 1)
+	})
 }
 
 // wasRecoveredFrom reports whether a has left b's ensemble by a recovery.

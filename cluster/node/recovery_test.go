@@ -219,3 +219,18 @@ func TestDiagnose_OnlyARecoveryIsSyncingWithoutAQuorumOfIntactLogs(t *testing.T)
 		}
 	}
 }
+
+func TestWasRecoveredBefore_HoldsOnTheWinnerAfterItsPeersWereEmptied(t *testing.T) {
+	m := New(Options{Self: 1, ProbeInterval: time.Second})
+	f := LocalState{Config: votersUpTo(3), Recovery: pendingOf(1, z(1, 5))}
+	m.Start(f)
+	m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: 2, Recovery: pendingOf(2, z(1, 4))}, true)
+	if m.WasRecoveredBefore(f) {
+		t.Error("a first recovery that is pending counts as an earlier one")
+	}
+	f.Recovery = f.Recovery.WithPending(false)
+	m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: 2}, true)
+	if !m.WasRecoveredBefore(f) {
+		t.Error("the completed recovery of this server's own disk does not count")
+	}
+}

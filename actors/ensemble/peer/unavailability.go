@@ -78,7 +78,7 @@ func (p *Peer) unavailability() *unavailability {
 	default:
 		why.Text = changed + ". Meanwhile, " + why.Text
 	}
-	if p.node.WasRecoveredBefore() && why.Code != reason.RecoveryConflict.Code() { // a conflict names the flag where it is needed
+	if p.node.WasRecoveredBefore(p.localState()) && why.Code != reason.RecoveryConflict.Code() { // a conflict names the flag where it is needed
 		why.Text = reason.AfterRecovery(why.Text)
 	}
 	return &unavailability{d, why}
