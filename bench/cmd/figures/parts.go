@@ -41,8 +41,6 @@ var parts = []part{
 	{name: "throughput-tls", write: from(writeThroughput)},
 	{name: "java-client", minutes: 15, write: from(writeJavaClient), command: "java-client", full: "--rounds 3", smoke: "--rounds 1 --seconds 0.1 --warm 0"},
 	{name: "sync", minutes: 4, write: from(writeThroughput), command: "--servers 3 --workloads sync --shapes 1x1", full: throughputRuns, smoke: tinyRuns},
-	{name: "ycsb-a", minutes: 12, write: from(writeThroughput), command: "--servers 3 --workloads mixed:50 --shapes 10x40 --value 64 --skew 0.99",
-		full: "--keys 1000000 --heap 2g --rounds 5 --seconds 10", smoke: tinyRuns},
 	{name: "latency", minutes: 14, alsoTLS: true, write: from(writeLatency), command: latencyCommand, full: latencyRuns, smoke: tinyRuns},
 	{name: "latency-tls", write: from(writeLatency)},
 	{name: "idle", minutes: 7, write: from(writeIdle), command: "idle", smoke: "--settle 0s --for 200ms"},
