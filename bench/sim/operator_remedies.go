@@ -229,11 +229,16 @@ func (n *node) followBootstrapRemedy() bool {
 	return true
 }
 
-// giveUpTakenID empties a server that has left its ensemble, and whose id a serving member of the one that it asks to join has.
+// giveUpTakenID empties a server that has left its ensemble, and whose id a member of the one that it asks to join has.
 func (n *node) giveUpTakenID() bool {
 	leader := n.w.nodeAt(n.waitCause.Addresses[0])
-	hasID := func(o *node) bool { return o.id == n.disk.memberState.ServerID }
-	if !n.disk.memberState.HasLeft || n.waitCause.Detail == "" || leader == nil || !slices.ContainsFunc(leader.servingGroup(), hasID) {
+	if !n.disk.memberState.HasLeft || n.waitCause.Detail == "" || leader == nil {
+		return false
+	}
+	id := n.disk.memberState.ServerID
+	isServing := slices.ContainsFunc(leader.servingGroup(), func(o *node) bool { return o.id == id })
+	isVoter := leader.serving && leader.servers().IsVoter(id)
+	if !isServing && !isVoter {
 		return false
 	}
 	n.w.moveDataAndRejoin(n, false)

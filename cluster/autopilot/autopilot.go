@@ -126,8 +126,9 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 			return 0, fmt.Sprintf("server %d has this address, and is serving", other)
 		}
 	}
-	if i := indexByID(v.Members, q.ID); q.HasLeft && i >= 0 && v.Members[i].Serving {
-		return 0, fmt.Sprintf("another server has its id %d, and is serving. If this server has left another ensemble, "+
+	// A server's own interrupted rejoin leaves an observer that does not serve, which it may replace.
+	if i := indexByID(v.Members, q.ID); q.HasLeft && i >= 0 && (v.Members[i].Serving || v.Members[i].IsVoter()) {
+		return 0, fmt.Sprintf("another server has its id %d. If this server has left another ensemble, "+
 			"stop it, move everything out of its dataDir and dataLogDir, and start it again", q.ID)
 	}
 	if forcesServingMember(q, v.Members) {

@@ -199,14 +199,15 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 	e.is("1 2 4 / 3")
 }
 
-func TestAutopilot_KeepsAServingMemberWhoseIDAFormerMemberOfAnotherEnsembleHas(t *testing.T) {
+func TestAutopilot_KeepsAMemberWhoseIDAFormerMemberOfAnotherEnsembleHas(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
 	q, err := membership.RequestIn(peermsg.NodeInfo{Request: peermsg.RequestJoin, ID: 2, DiskID: "other", ServerLine: "other:2888:3888;2181"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 5 {
+	for second := range 10 {
+		e.away[2] = second >= 5 // the voter restarts
 		if _, why := e.k.HandleRequest(q, e.v); !strings.Contains(why, "another server has its id 2") {
 			t.Errorf("the join was not refused: %q", why)
 		}
