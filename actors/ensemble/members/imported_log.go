@@ -54,6 +54,9 @@ func (l *importedLog) txnHash(z wire.Zxid) uint64 {
 	if z > l.summary.LastZxid {
 		return 0
 	}
+	if z == l.summary.LastZxid && l.summary.LastTxnHash != 0 { // an identical copy, which is the usual case
+		return l.summary.LastTxnHash
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	hash, isCached := l.hashes[z]
