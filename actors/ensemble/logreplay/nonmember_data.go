@@ -37,9 +37,10 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		}
 		last, err := files.EndZxid()
 		if err != nil { // the import reports the damage
-			last = 0
+			return peermsg.NodeInfo{DataImported: true}, nil
 		}
-		return peermsg.NodeInfo{DataImported: true, ImportZxid: last}, nil
+		// The files of an unused ZooKeeper end at 0, which peers would take for unknown.
+		return peermsg.NodeInfo{DataImported: true, ImportZxid: max(last, 1)}, nil
 	}
 	c.DataImported = held.ImportedZxid != 0
 	if left {

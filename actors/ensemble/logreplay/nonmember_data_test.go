@@ -1,0 +1,23 @@
+package logreplay
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/config"
+	"troupe/persistence"
+)
+
+func TestDescribeNonMemberData_KnowsWhereTheFilesOfAnUnusedZooKeeperEnd(t *testing.T) {
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(cfg.DataDir, "version-2"), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "version-2", "snapshot.0"), nil, 0o600))
+	info, err := DescribeNonMemberData(&cfg, persistence.Options{}, false)
+	require.NoError(t, err)
+	if !info.DataImported || info.ImportZxid == 0 {
+		t.Errorf("got %+v, want an import with a known end", info)
+	}
+}
