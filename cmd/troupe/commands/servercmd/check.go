@@ -189,6 +189,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 	}
 	compareLists(cfg, r.errs)
 	r.checkFormerSize(cfg)
+	r.checkFormerMember(cfg)
 	r.checkForcedEdit(cfg)
 	r.checkUnlistedServers(ctx, cfg)
 	r.checkS3(cfg, c.Path)
@@ -338,6 +339,9 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 			znodes, tree.Counts().Sessions, tree.AppliedZxid())
 		if cfg.Ensemble() && origin.IsStandaloneImport(nil, tree.AppliedZxid()) {
 			fmt.Fprintln(out, standaloneDataNote)
+			if cfg.Gather.Enabled() {
+				fmt.Fprintln(out, twoImportersNote)
+			}
 		}
 		fmt.Fprintf(errs, "warning: after the takeover %s\n", importer.StaleDataWarning)
 		warnIfRootIsClaimable(cfg, logreplay.SummarizeACLs(tree), errs)

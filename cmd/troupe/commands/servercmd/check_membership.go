@@ -23,6 +23,19 @@ func (r *checkReport) checkFormerSize(cfg *config.Config) {
 	}
 }
 
+// checkFormerMember announces a refusal that depends on the ensemble which the server finds, and which the check cannot see.
+func (r *checkReport) checkFormerMember(cfg *config.Config) {
+	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
+	if cfg.Gather.Enabled() && stored.HasLeft && stored.ServerID != 0 {
+		fmt.Fprintf(r.out, "This server has left an ensemble, and can rejoin it. Another ensemble that has a server %d "+
+			"refuses it until you empty its dataDir and dataLogDir.\n", stored.ServerID)
+	}
+}
+
+// twoImportersNote is the exception to standaloneDataNote: two self-managed servers begin with a single voter.
+const twoImportersNote = "If only two servers have such files, the one with the higher zxid serves at once, even if their data differ. " +
+	"To be safe, keep the files on one server only."
+
 // standaloneDataNote announces a refusal that depends on the other servers' disks, which the check cannot see.
 const standaloneDataNote = "The first election compares this server's standalone data with those of the other voters. " +
 	"If they differ or cannot be compared, the servers refuse each other until you choose one and empty the others. Empty servers are not affected."

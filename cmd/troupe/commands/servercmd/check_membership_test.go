@@ -104,3 +104,20 @@ func TestCheck_WarnsOfAnUnfinishedRecoveryByAnEarlierRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestCheck_AnnouncesThatAnotherEnsembleMayRefuseAFormerMember(t *testing.T) {
+	for _, hasLeft := range []bool{false, true} {
+		dir := t.TempDir()
+		require.NoError(t, os.Mkdir(filepath.Join(dir, metadata.DirName), 0o755))
+		require.NoError(t, metadata.SetMembership(dir, nil, metadata.Membership{ServerID: 2, HasLeft: hasLeft}))
+		file := filepath.Join(dir, "zoo.cfg")
+		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ndataDir="+dir+"\nensemble.servers=a,b,c"), 0o600))
+		cfg, err := config.LoadPartial(file)
+		require.NoError(t, err)
+		var out strings.Builder
+		(&checkReport{out: &out, errs: io.Discard}).checkFormerMember(&cfg)
+		if strings.Contains(out.String(), "that has a server 2") != hasLeft {
+			t.Errorf("got %q, want a note: %t", &out, hasLeft)
+		}
+	}
+}
