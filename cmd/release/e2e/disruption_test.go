@@ -25,21 +25,21 @@ func TestPods_ComeBackAfterDeletion(t *testing.T) {
 	for _, pod := range podNames(3) {
 		if strings.Contains(n.exec(pod, "zkServer.sh", "status"), "leader") {
 			n.step("delete the leader " + pod)
-			n.kubectl("delete", "pod", pod)
+			n.deletePods(pod)
 			break
 		}
 	}
 	n.verify(3)
 	n.step("replace a damaged volume")
 	n.exec("zk-1", "bash", "-c", `for f in /data/troupe/*/CURRENT /data/troupe/membership; do echo damaged >$f; done`)
-	n.kubectl("delete", "pod", "zk-1")
+	n.deletePods("zk-1")
 	n.checkWrites("zk-0", "zk-2")
 	n.kubectl("delete", "pvc", "data-zk-1", "--wait=false")
-	n.kubectl("delete", "pod", "zk-1")
+	n.deletePods("zk-1")
 	n.verify(3)
 	n.awaitMembers(3, 3)
 	n.step("delete all pods")
-	n.kubectl("delete", "pod", "zk-0", "zk-1", "zk-2")
+	n.deletePods("zk-0", "zk-1", "zk-2")
 	n.verify(3)
 	n.step("evict two pods")
 	n.eventually(func() error { return n.evict("zk-0") })
@@ -57,7 +57,7 @@ func TestRollingUpdate_WaitsForAVoterThatIsDown(t *testing.T) {
 	n.upgrade("podAnnotations.revision=second")
 	n.awaitOutput("preStop: waiting", "logs", "zk-2")
 	n.checkWrites("zk-1", "zk-2")
-	n.kubectl("delete", "pod", "zk-0")
+	n.deletePods("zk-0")
 	n.verify(3)
 }
 
@@ -137,7 +137,7 @@ func TestPreStop_KeepsANeededVoterWhileTheAPIAnswers429(t *testing.T) {
 	n.awaitOutput("preStop: waiting: only 1 of 3 voters would remain", "logs", "zk-2")
 	n.checkWrites("zk-1", "zk-2")
 	lift()
-	n.kubectl("delete", "pod", "zk-0")
+	n.deletePods("zk-0")
 	n.verify(3)
 }
 
@@ -148,7 +148,7 @@ func TestRollingUpdate_ContinuesWithoutOutageIfAVoterStaysDown(t *testing.T) {
 	n.upgrade("podAnnotations.revision=second")
 	n.awaitOutput("second", "get", "pod", "zk-2", "-o", "jsonpath={.metadata.annotations.revision}")
 	n.checkWrites("zk-1")
-	n.kubectl("delete", "pod", "zk-0")
+	n.deletePods("zk-0")
 	n.verify(3)
 	n.awaitMembers(3, 3)
 }
@@ -176,7 +176,7 @@ func TestPods_RunWithoutAPIAccess(t *testing.T) {
 	n := newNamespace(t)
 	n.start(3, "podSpec.automountServiceAccountToken=false")
 	n.contains("the log", n.kubectl("logs", "zk-0"), "cannot read the StatefulSet")
-	n.kubectl("delete", "pod", "zk-1")
+	n.deletePods("zk-1")
 	n.verify(3)
 	n.awaitMembers(3, 3)
 }

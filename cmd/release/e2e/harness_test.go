@@ -397,6 +397,26 @@ func (n *namespace) evict(pod string) error {
 	return err
 }
 
+// deletePods waits until the pods are gone or replaced. kubectl 1.34 can miss that a StatefulSet has replaced a pod, and
+// its own wait then never ends.
+func (n *namespace) deletePods(pods ...string) {
+	n.Helper()
+	var uids []string
+	for _, pod := range pods {
+		uids = append(uids, n.get("pod/"+pod, "{.metadata.uid}"))
+	}
+	n.kubectl(append([]string{"delete", "pod", "--wait=false"}, pods...)...)
+	n.eventually(func() error {
+		existing := n.get("pods", "{.items[*].metadata.uid}")
+		for i, uid := range uids {
+			if strings.Contains(existing, uid) {
+				return fmt.Errorf("pod %s still exists", pods[i])
+			}
+		}
+		return nil
+	})
+}
+
 // stopAll scales to zero and waits until all pods are gone.
 func (n *namespace) stopAll() {
 	n.Helper()

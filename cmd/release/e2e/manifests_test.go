@@ -29,7 +29,7 @@ func TestTemplate_ApplyingAgainKeepsTheQuorumSecret(t *testing.T) {
 		t.Errorf("two renderings differ:\n%s\n%s", first, second)
 	}
 	n.apply(second)
-	n.kubectl("delete", "pod", "zk-2")
+	n.deletePods("zk-2")
 	n.verify(3)
 	if got := n.get("secret/zk-generated", "{.data.quorum}"); got != secret || got == "" {
 		t.Error("the quorum secret has changed, or is empty")
@@ -51,7 +51,7 @@ func TestTemplate_UpgradeAndNewBackupVolumeLoseNoWrite(t *testing.T) {
 	n.kubectl("delete", "statefulset", "zk", "--cascade=orphan")
 	n.apply(n.template(n.chart(), *image, "backup.every=1m"))
 	for _, pod := range podNames(3) {
-		n.kubectl("delete", "pod", pod)
+		n.deletePods(pod)
 		n.kubectl("wait", "--for=create", "pod/"+pod)
 		n.kubectl("wait", "--for=condition=Ready", "pod/"+pod, "--timeout=10m")
 	}
@@ -83,7 +83,7 @@ func TestBitnami_HelmChartWorksWithTroupeImage(t *testing.T) {
 		"auth.client.serverUsers=bob,auth.client.serverPasswords=secret")...)...)
 	n.startWriter()
 	n.verify(3)
-	n.kubectl("delete", "pod", "zk-1")
+	n.deletePods("zk-1")
 	n.verify(3)
 }
 

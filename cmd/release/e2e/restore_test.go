@@ -148,7 +148,7 @@ func TestRestore_CanBeCancelledAndUsesThePodsTimeZone(t *testing.T) {
 	n.step("enable backups on the running release")
 	n.upgrade("backup.every=5s")
 	n.verify(3)
-	n.kubectl("delete", "pod", "zk-2")
+	n.deletePods("zk-2")
 	n.verify(3)
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
 

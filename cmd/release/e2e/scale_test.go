@@ -118,7 +118,7 @@ func TestScale_DownRemovesMembersWhosePodsRunNoHook(t *testing.T) {
 	n.start(5)
 	n.step("zk-4 is Pending, and the container of zk-3 is down")
 	n.kubectl("patch", "statefulset/zk", "-p", `{"spec": {"updateStrategy": {"type": "OnDelete"}, "template": {"spec": {"nodeSelector": {"no": "node"}}}}}`)
-	n.kubectl("delete", "pod", "zk-4")
+	n.deletePods("zk-4")
 	n.awaitOutput("Unschedulable", "get", "pod/zk-4", "-o", "jsonpath={.status.conditions[0].reason}")
 	n.kubectl("patch", "statefulset/zk", "-p", `{"spec": {"template": {"spec": {"nodeSelector": null}}}}`)
 	n.breakPod("zk-3")
