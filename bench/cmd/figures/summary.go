@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"troupe/bench/javaclient"
 	"troupe/bench/load"
 	"troupe/bench/report"
 )
@@ -97,6 +98,11 @@ func describeClient(all results) string {
 func describeMethod(all results) (text string, _ error) {
 	if r, err := read[load.Report](all, "throughput"); err == nil {
 		text += fmt.Sprintf(" Throughput is the median of %s.", timedRuns(r.Settings))
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	if r, err := read[javaclient.Report](all, "java-client"); err == nil {
+		text += fmt.Sprintf(" With the Java client, it is the median of %s.", timedRuns(r.Settings))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
