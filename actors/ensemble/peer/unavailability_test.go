@@ -7,6 +7,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/election"
 	"troupe/cluster/health"
+	"troupe/cluster/node"
 	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
@@ -51,6 +52,9 @@ func (e unreachableEnsemble) ChangedIDsAt(id wire.ServerID) string { return e.ch
 
 // DataConflict implements Ensemble.
 func (e unreachableEnsemble) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
+
+// LocalState implements Ensemble.
+func (unreachableEnsemble) LocalState() node.LocalState { return node.LocalState{} }
 
 // UnreachableReason implements Ensemble.
 func (unreachableEnsemble) UnreachableReason(id wire.ServerID) string {
