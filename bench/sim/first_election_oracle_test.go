@@ -22,6 +22,7 @@ type firstElectionRun struct {
 	remedies        int
 	lastFailure     time.Duration // by when all servers have started, and the failure is over
 	lastChange      time.Duration // that, or the time of the last remedy
+	promisedSince   time.Duration // see awaitPromise
 }
 
 const (

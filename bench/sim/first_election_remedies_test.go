@@ -23,18 +23,30 @@ const (
 func (r *firstElectionRun) followAdvice() {
 	w := r.w
 	waiting := slices.DeleteFunc(r.running(), func(n *node) bool { return n.serving })
-	for _, n := range waiting {
-		if n.diagnose().Wait.Cause == origin.SilentVoters && !r.hasRefusals() {
-			w.fail(RepairAdviceRestoresService, "%v still promises to go on by itself: %s", n, w.describeAll())
-		}
-	}
-	if slices.ContainsFunc(waiting, r.resolveConflict) || slices.ContainsFunc(waiting, r.endWait) {
+	if !r.awaitPromise(waiting) && (slices.ContainsFunc(waiting, r.resolveConflict) || slices.ContainsFunc(waiting, r.endWait)) {
 		r.remedies++
 		r.lastChange = w.now
 	}
 	if r.remedies > maxFirstElectionRemedies || w.now > r.lastChange+maxWaitWithoutAdvice {
 		w.fail(RepairAdviceRestoresService, "the remedies do not restore service: %s", w.describeAll())
 	}
+}
+
+// awaitPromise reports whether a server promises to go on by itself, and fails the run if it does so for too long. The time
+// counts from the first such status, and not from the last remedy: the wait begins again when its quorum breaks up.
+func (r *firstElectionRun) awaitPromise(waiting []*node) bool {
+	w := r.w
+	i := slices.IndexFunc(waiting, func(n *node) bool { return n.diagnose().Wait.Cause == origin.SilentVoters })
+	switch {
+	case i < 0 || r.hasRefusals():
+		r.promisedSince = 0
+		return false
+	case r.promisedSince == 0:
+		r.promisedSince = w.now
+	case w.now >= r.promisedSince+remedyTime:
+		w.fail(RepairAdviceRestoresService, "%v still promises to go on by itself: %s", waiting[i], w.describeAll())
+	}
+	return true
 }
 
 func (r *firstElectionRun) hasRefusals() bool {
