@@ -150,7 +150,7 @@ func (r *firstElectionRun) bootstrapped(leader *node) bool {
 }
 
 // isReported reports whether the operator can see that a group lacks a write: the group warns of a server that has it, or
-// has refused that server, or reports lost writes of which a copy exists.
+// has refused that server, or reports lost writes of which a copy exists. A refused server may report them itself.
 func (r *firstElectionRun) isReported(name string, group []*node) bool {
 	if slices.ContainsFunc(group, (*node).reportsLostWrites) && r.w.copies(false)[name] {
 		r.givenUp[name] = true // a remedy may remove the report, but the operator has seen it
@@ -159,6 +159,9 @@ func (r *firstElectionRun) isReported(name string, group []*node) bool {
 	return slices.ContainsFunc(r.w.nodes, func(holder *node) bool {
 		warns := r.isWarnedOf(holder, group)
 		isRefused := holder.alive && !holder.serving
+		if isRefused && holder.reportsLostWrites() && r.w.copies(false)[name] {
+			return true
+		}
 		return (warns || isRefused) && r.writesOf(holder)[name]
 	})
 }
