@@ -51,7 +51,9 @@ func (r *firstElectionRun) expect(n *node) {
 func (r *firstElectionRun) fail(n *node, kind failureKind) {
 	r.w.tracef("FAILURE of %v: %s", n, kind)
 	// The warning ends when the absent voter links. If the voter is lost before it has reported its writes, nobody else can.
-	if kind == permanentLoss && r.warnedOf[n.id] && !r.isWarnedOf(n, r.running()) {
+	// A link comes up at its two ends at different times, so the voter's own end counts.
+	unlinked := slices.DeleteFunc(r.running(), func(o *node) bool { return n.streams[o.id] != nil })
+	if kind == permanentLoss && r.warnedOf[n.id] && !r.isWarnedOf(n, unlinked) {
 		r.giveUp(n)
 	}
 	n.crash(r.w.oneIn(2))

@@ -174,7 +174,7 @@ func (r *firstElectionRun) endWait(n *node) bool {
 			r.giveUp(o)
 		}
 		return r.restart(r.running(), "undo", func(o *node) { o.disk.awaitsRecovery = false })
-	case d.UnavailableCause == lifecycle.JoinOnly && len(withData) == 0:
+	case d.UnavailableCause == lifecycle.JoinOnly && len(withData) == 0 && !n.trustsEmptyServers:
 		return r.restart([]*node{n}, "trust", trust)
 	case d.UnavailableCause == lifecycle.RecoveryAwaitsVoters && namesLost(d.Unreachable),
 		d.UnavailableCause == lifecycle.NoQuorum && namesLost(d.Unreachable):
