@@ -117,7 +117,8 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 		State: published, Metrics: registry, Log: o.Log, Events: o.Events, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter,
 		OthersAreQuorum: &in.stalls.othersAreQuorum, OnLeftBehind: in.stalls.leftBehind.Store, RoleMayBeStale: in.stalls.roleMayBeStale},
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
-			FourLetterWords: o.Words(&own, registry), State: published, Metrics: registry, Log: o.Log, Events: o.Events, Connections: &in.stalls.connections}}
+			FourLetterWords: o.Words(&own, registry), State: published, Metrics: registry, Log: o.Log, Events: o.Events, Connections: &in.stalls.connections,
+			MaxLeaderWait: o.MaxLeaderWait}}
 	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
 	runningServers.serverStarted()
 	in.root, err = in.system.Root.SpawnNamed(props, "server")

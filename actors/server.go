@@ -36,6 +36,8 @@ type Options struct {
 	// LastCounter is the zxid counter at which the leader rolls over to the next epoch. It is for tests; 0 means well
 	// before the counter overflows.
 	LastCounter uint32
+	// MaxLeaderWait is how long a server without a leader keeps its clients. It is for tests; 0 means syncLimit ticks.
+	MaxLeaderWait time.Duration
 	// Audit, if not nil, receives the outcome of each applied transaction.
 	Audit responder.Audit
 	// AuditLog is the result of OpenAuditLog, for a caller that sets Words. It replaces Audit.

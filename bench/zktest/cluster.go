@@ -54,7 +54,7 @@ func startCluster(t TB, n int, options []Option) *Cluster {
 		if n > 1 {
 			cfg.MyID, cfg.Servers = m.ID, members
 		}
-		c.Servers = append(c.Servers, &Server{cluster: c, config: cfg, log: s.logger(i + 1), disk: faultfs.New(1, nil)})
+		c.Servers = append(c.Servers, &Server{cluster: c, config: cfg, leaderWait: s.leaderWait(&cfg), log: s.logger(i + 1), disk: faultfs.New(1, nil)})
 	}
 	for _, server := range c.Servers {
 		if err := server.start(); err != nil {

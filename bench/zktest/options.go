@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -41,7 +42,7 @@ func (s *settings) config(t TB, clientPort int) config.Config {
 	t.Helper()
 	lines := slices.Clone(s.lines)
 	for _, line := range append(slices.Clone(base), "clientPort="+strconv.Itoa(clientPort)) {
-		if !slices.ContainsFunc(s.lines, func(own string) bool { return keyOf(own) == keyOf(line) }) {
+		if !s.has(keyOf(line)) {
 			lines = append(lines, line)
 		}
 	}
@@ -53,6 +54,20 @@ func (s *settings) config(t TB, clientPort int) config.Config {
 		t.Logf("zktest: %s, line %d: %s: %s", w.File, w.Line, w.Key, w.Reason)
 	}
 	return c
+}
+
+// has reports whether the test's own lines set a key.
+func (s *settings) has(key string) bool {
+	return slices.ContainsFunc(s.lines, func(own string) bool { return keyOf(own) == key })
+}
+
+// leaderWait returns actors.Options.MaxLeaderWait. The default syncLimit is long only for the sake of a busy machine, and
+// a test that waits for a disconnection should not pay for that.
+func (s *settings) leaderWait(c *config.Config) time.Duration {
+	if s.has("syncLimit") {
+		return 0
+	}
+	return 2 * c.PeerTimeout
 }
 
 func keyOf(line string) string {

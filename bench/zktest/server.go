@@ -26,6 +26,7 @@ import (
 type Server struct {
 	cluster     *Cluster
 	config      config.Config
+	leaderWait  time.Duration
 	log         zerolog.Logger
 	world       inject.TestControl       // the server's clock offset and pause state, which survive a restart
 	disk        *faultfs.Disk            // the server's in-memory disk
@@ -49,7 +50,7 @@ func (s *Server) start() error {
 		}
 	}))
 	server, err := actors.Start(&s.config, actors.Options{Log: log, World: &s.world, Dial: s.cluster.network.dialer(s.config.MyID),
-		Persistence: persistence.Options{Open: s.disk.Open, Files: s.disk},
+		Persistence: persistence.Options{Open: s.disk.Open, Files: s.disk}, MaxLeaderWait: s.leaderWait,
 		Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 			r.counters = m
 			return fourletter.NewFromServerInfo(monitor.NewInMemory(cfg, m))
@@ -112,7 +113,8 @@ func (s *Server) Pause() {
 	}
 }
 
-// CutOff partitions the server from its peers. Clients can still reach it.
+// CutOff partitions the server from its peers. Clients can still reach it. It disconnects them about two seconds after it has
+// lost its leader or, if Config sets syncLimit, after that many ticks, as in production.
 func (s *Server) CutOff() {
 	s.cut.Store(true)
 	s.cluster.network.partition(s.config.MyID)

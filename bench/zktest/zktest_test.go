@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"runtime/pprof"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -145,6 +146,34 @@ func outlivesPause(t *testing.T, timeout time.Duration) error {
 	}
 	_, err = session.Exists(t.Context(), "/a", false)
 	return err
+}
+
+func TestCutOff_DisconnectsClientsSoonUnlessTheTestSetsSyncLimit(t *testing.T) {
+	t.Parallel()
+	cutOff := func(lines ...string) (wasDisconnected func() bool) {
+		ensemble := zktest.Ensemble(t, 3, zktest.Config(lines...))
+		server := ensemble.Leader()
+		var disconnected atomic.Bool
+		conn, _, err := zk.Connect([]string{server.Addr()}, time.Hour, zk.WithLogger(silent{}), zk.WithEventCallback(func(e zk.Event) {
+			if e.State == zk.StateDisconnected {
+				disconnected.Store(true)
+			}
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(conn.Close)
+		create(t, conn, "/connected", 0)
+		server.CutOff()
+		ensemble.Leader() // the others have elected one, so the server has lost its own
+		return disconnected.Load
+	}
+	// With these ticks, either syncLimit outlasts the test.
+	withLimit := cutOff("tickTime=20000", "syncLimit=50")
+	wait.Until(t, "the client is disconnected", cutOff("tickTime=20000"))
+	if withLimit() {
+		t.Error("the client was disconnected before syncLimit")
+	}
 }
 
 // TestCluster_PartitionedServerRejectsWritesAndCatchesUp partitions the leader. The majority must keep serving, and the

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -93,8 +94,9 @@ type Options struct {
 	Metrics         *metrics.Registry
 	Log             zerolog.Logger
 	Events          *event.Bus
-	Connections     *Connections // may be nil
-	OnListenerError func(error)  // called when a listener has failed, after which the process has to end
+	MaxLeaderWait   time.Duration // 0 means syncLimit ticks
+	Connections     *Connections  // may be nil
+	OnListenerError func(error)   // called when a listener has failed, after which the process has to end
 }
 
 // Gateway is the actor that accepts clients.
@@ -122,7 +124,7 @@ func New(o Options) *Gateway {
 		silent: silentConns{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
 	g.settings = &session.Settings{
 		Limits: connection.Limits{
-			MaxLeaderWait: time.Duration(cfg.SyncLimit) * cfg.TickTime, PeerTimeout: cfg.PeerTimeout,
+			MaxLeaderWait: cmp.Or(o.MaxLeaderWait, time.Duration(cfg.SyncLimit)*cfg.TickTime), PeerTimeout: cfg.PeerTimeout,
 			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
 			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
