@@ -56,13 +56,25 @@ func CheckComplete(env Environment, o Options) error {
 	case err != nil:
 		return err
 	case kind == fromProfile:
-		if err := p.checkCredentials(o); err != nil {
+		err := p.checkCredentials(o)
+		if err == nil && p.originSetting() == byWebIdentity {
+			err = checkExists(p.origin().WebIdentityTokenFile)
+		}
+		if err != nil {
 			return fmt.Errorf("%v: %w", p, err)
 		}
 	case kind == fromWebIdentity:
-		if _, err := os.Stat(env.first("AWS_WEB_IDENTITY_TOKEN_FILE")); errors.Is(err, fs.ErrNotExist) {
+		if err := checkExists(env.first("AWS_WEB_IDENTITY_TOKEN_FILE")); err != nil {
 			return fmt.Errorf("AWS_WEB_IDENTITY_TOKEN_FILE: %w", err)
 		}
+	}
+	return nil
+}
+
+// checkExists passes a file that this user may not see, because the backup can run as another.
+func checkExists(path string) error {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
 	return nil
 }

@@ -75,6 +75,9 @@ var workingSetups = map[string]struct {
 	"a quoted SSO session": {setup{config: "[default]\n" + ssoRole + "sso_session = My Company\n[sso-session 'My Company']\n" + ssoPortal}, "SSO-cached"},
 	"quoted services": {setup{env: []string{"AWS_ENDPOINT_URL"},
 		config: "[default]\nservices = my own\n" + keys("FILE") + "[services 'my own']\ns3 =\n  endpoint_url = MOCK\n"}, "FILE"},
+	"a name with a comment sign": {setup{env: []string{"AWS_PROFILE=team #1"}, config: "[profile 'team #1']\n" + keys("P")}, "P"},
+	"a name as 0.11.0 needed it": {setup{env: []string{"AWS_PROFILE='a b'", "AWS_ENDPOINT_URL"},
+		config: "[profile 'a b']\nendpoint_url = MOCK\n", credentials: "['a b']\n" + keys("P")}, "P"},
 	"a quoted comment sign": {setup{config: "[default]\n" + keys("FILE") + "[profile 'team #1']\n" + keys("OTHER")}, "FILE"},
 
 	"the CLI's retry mode": {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},

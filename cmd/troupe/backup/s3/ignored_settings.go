@@ -14,12 +14,15 @@ import (
 type ignoredSetting struct {
 	problem, remedy string
 	services        []string // whose requests it is meant for
-	isAmazons       bool     // it names an endpoint of Amazon S3
+	isAmazons       bool     // it names an endpoint of Amazon's S3 or STS
 }
 
 // checkIgnoredSettings returns an error if Amazon would get a request that is meant for another endpoint. It warns of the
 // other ignored settings.
 func (p profile) checkIgnoredSettings(o Options) error {
+	if p.isMissing && p.name != "default" && p.hasIdentityInEnvironment() { // without such an identity, the lack of credentials is an error
+		o.warnf("the AWS profile %q is in neither %s, so it sets no region and no endpoint: correct AWS_PROFILE, or unset it", p.name, p.bothPaths())
+	}
 	if p.ignoresConfiguredEndpoints() {
 		return nil
 	}
@@ -48,6 +51,9 @@ func isAmazons(endpoint string) bool {
 	return err == nil && s3utils.IsAmazonEndpoint(*u)
 }
 
+// amazonsService matches the hosts of S3 and STS, but not a machine that runs another store at Amazon.
+var amazonsService = regexp.MustCompile(`^(https?://)?(s3|sts)(-fips)?(\.[a-z]+(-[a-z]+)+-\d+)?\.amazonaws\.com(\.cn)?([:/]|$)`)
+
 func (p profile) ignoredSettings() (all []ignoredSetting) {
 	both, services := []string{"s3", "sts"}, "services "+p.ServicesSectionName
 	if p.ServicesSectionName != "" && p.Services.ServiceValues == nil {
@@ -57,18 +63,22 @@ func (p profile) ignoredSettings() (all []ignoredSetting) {
 			services: both,
 		})
 	}
+	name := p.sectionName()
 	for _, f := range []*sharedFile{&p.configFile, &p.credentialsFile} {
 		for _, e := range f.endpointLines() {
-			s := ignoredSetting{services: both, isAmazons: isAmazons(e.url)}
-			isOwn := e.section == p.name || e.section == "profile "+p.name
+			s := ignoredSetting{services: both, isAmazons: isAmazons(e.url) || amazonsService.MatchString(e.url)}
+			isOwn := e.section == name || e.section == "profile "+name
 			switch {
 			case isOwn && slices.Contains([]string{"s3", "s3api", "sts"}, e.parent): // as for the AWS CLI's plugin for endpoints
 				s.problem = fmt.Sprintf("endpoint_url is nested under %s in %s", e.parent, f.path)
 				s.remedy = "set it in the profile itself, or in a services section"
+				if e.parent == "sts" { // the profile's own endpoint would get the requests for S3 too
+					s.remedy = "move it to a services section"
+				}
 				s.services = []string{strings.TrimSuffix(e.parent, "api")}
 			case e.parent != "":
 				continue
-			case e.section == p.name && p.name != "default" && f == &p.configFile:
+			case e.section == name && name != "default" && f == &p.configFile:
 				s.problem = fmt.Sprintf("endpoint_url is in the section [%s] of %s, which is no profile", p.name, f.path)
 				s.remedy = fmt.Sprintf("name the section [profile %s]", p.name)
 			case e.section == services:

@@ -30,7 +30,11 @@ func TestIgnoredEndpoint_IsRefusedOnlyIfAmazonWouldGetTheRequest(t *testing.T) {
 		"a header without its prefix":  {env: []string{"AWS_PROFILE=p"}, config: "[p]\n" + endpoint, credentials: "[p]\n" + keys("P"), refusal: "[profile p]"},
 		"missing services with a role": {env: []string{onlyStore}, config: "[default]\nservices = own\n" + assumed, refusal: "[services own]"},
 		"nested under sts with a role": {env: []string{onlyStore}, config: "[default]\n" + assumed + "sts =\n " + endpoint, refusal: "nested under sts"},
+		"a rented machine":             {config: "[default]\ns3 =\n endpoint_url = https://ec2-192-0-2-1.compute-1.amazonaws.com\n", refusal: "nested under s3"},
 
+		"nested, and Amazon's STS":        {config: "[default]\n" + assumed + "sts =\n endpoint_url = https://sts.eu-west-1.amazonaws.com\n", warning: "nested under sts"},
+		"Amazon's without a scheme":       {config: "[default]\ns3 =\n endpoint_url = s3.eu-west-1.amazonaws.com\n", warning: "nested under s3"},
+		"a missing profile":               {env: []string{withKeyID, withSecret, "AWS_PROFILE=typo"}, warning: `"typo" is in neither`},
 		"nested beside a variable":        {env: []string{onlyStore}, config: "[default]\n" + nested, warning: "nested under s3"},
 		"nested beside the profile's own": {config: "[default]\n" + endpoint + nested, warning: "nested under s3"},
 		"nested, and Amazon's itself":     {config: "[default]\ns3 =\n endpoint_url = https://s3.eu-west-1.amazonaws.com\n", warning: "nested under s3"},
@@ -38,13 +42,14 @@ func TestIgnoredEndpoint_IsRefusedOnlyIfAmazonWouldGetTheRequest(t *testing.T) {
 		"missing services beside a URL":   {config: "[default]\nservices = own\n" + endpoint + assumed, warning: "[services own]"},
 		"Amazon by a variable":            {env: []string{"AWS_ENDPOINT_URL_S3=https://s3.amazonaws.com"}, config: "[default]\n" + nested, warning: "nested"},
 
-		"another profile's":      {config: "[default]\n[profile other]\nservices = gone\n" + nested},
-		"another service's":      {config: "[default]\ndynamodb =\n  " + endpoint},
-		"other nested settings":  {config: "[default]\ns3 =\n  addressing_style = path\n  # " + endpoint + "  endpoint_url =\n"},
-		"after nested settings":  {config: "[default]\ns3 =\n  addressing_style = path\nregion = eu-west-1\n  " + endpoint},
-		"a services section":     {config: "[default]\nservices = own\n[services own]\n" + nested},
-		"an empty one":           {config: "[default]\nservices = own\n[services own]\n"},
-		"endpoints switched off": {env: []string{"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true"}, config: "[default]\nservices = own\n" + nested},
+		"a profile among the keys": {env: []string{withKeyID, withSecret, "AWS_PROFILE=p"}, credentials: "[p]\n"},
+		"another profile's":        {config: "[default]\n[profile other]\nservices = gone\n" + nested},
+		"another service's":        {config: "[default]\ndynamodb =\n  " + endpoint},
+		"other nested settings":    {config: "[default]\ns3 =\n  addressing_style = path\n  # " + endpoint + "  endpoint_url =\n"},
+		"after nested settings":    {config: "[default]\ns3 =\n  addressing_style = path\nregion = eu-west-1\n  " + endpoint},
+		"a services section":       {config: "[default]\nservices = own\n[services own]\n" + nested},
+		"an empty one":             {config: "[default]\nservices = own\n[services own]\n"},
+		"endpoints switched off":   {env: []string{"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true"}, config: "[default]\nservices = own\n" + nested},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := mock(t)

@@ -20,6 +20,7 @@ type profile struct {
 	name                        string
 	isNamed                     bool // the environment selects it
 	exists                      bool
+	isMissing                   bool // neither file has it. For an invalid or unreadable profile, both fields are false
 	configFile, credentialsFile sharedFile
 }
 
@@ -54,7 +55,9 @@ func loadProfile(env Environment) (profile, error) {
 	switch {
 	case err == nil:
 		p.exists = true
-	case isMissing, p.isDispensable():
+	case isMissing:
+		p.isMissing = p.credentialsFile.err == nil
+	case p.isDispensable():
 	case p.credentialsFile.exists && p.credentialsFile.err != nil: // it may have the source_profile
 		return p, p.credentialsFile.err
 	default:
@@ -63,9 +66,16 @@ func loadProfile(env Environment) (profile, error) {
 	return p, nil
 }
 
+// sectionName returns the profile's name as it is in a sharedFile's text. For 0.11.0, users had to repeat a header's
+// quotation marks in AWS_PROFILE.
+func (p profile) sectionName() string {
+	header := unquoteHeader("[" + p.name + "]")
+	return header[1 : len(header)-1]
+}
+
 func (p *profile) parse() error {
 	return p.withFiles(func(configs, credentials []string) (err error) {
-		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.name, func(o *config.LoadSharedConfigOptions) {
+		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.sectionName(), func(o *config.LoadSharedConfigOptions) {
 			o.ConfigFiles = configs
 			o.CredentialsFiles = credentials
 		})
@@ -214,11 +224,16 @@ func (p profile) checkCredentials(o Options) error {
 	case p.originSetting() == "" && p.credentialsFile.err != nil:
 		return p.credentialsFile.err
 	case p.originSetting() == "":
-		return fmt.Errorf("neither %s nor %s has credentials for it", cmp.Or(p.credentialsFile.path, "~/.aws/credentials"), cmp.Or(p.configFile.path, "~/.aws/config"))
+		return fmt.Errorf("neither %s has credentials for it", p.bothPaths())
 	case p.originSetting() == byCredentialSource && p.origin().CredentialSource == "Ec2InstanceMetadata" && !o.AllowInstanceMetadata:
 		return errors.New("Ec2InstanceMetadata is used only with --s3-instance-metadata")
 	}
 	return nil
+}
+
+// bothPaths returns the words that follow "neither" in a message about the two files.
+func (p profile) bothPaths() string {
+	return cmp.Or(p.credentialsFile.path, "~/.aws/credentials") + " nor " + cmp.Or(p.configFile.path, "~/.aws/config")
 }
 
 // String names the profile and how it gets credentials.

@@ -85,7 +85,7 @@ func unquoteHeader(header string) string {
 
 var (
 	sectionHeader = regexp.MustCompile(`(?m)^[ \t]*\[([^\]\n]*)\]`)
-	quotedHeader  = regexp.MustCompile(`^[ \t]*\[[ \t]*(?:profile|sso-session|services)[ \t]+['"]`)
+	quotedHeader  = regexp.MustCompile(`^[ \t]*\[[ \t]*(?:(?:profile|sso-session|services)[ \t]+)?['"]`)
 	quotation     = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
 	commentSign   = regexp.MustCompile(`[#;]`)
 	// defaultHeader matches the default profile's other name. If a file has both, the SDK drops the section [default].
