@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"troupe/actors/admin/events"
@@ -46,15 +47,26 @@ func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
 	switch {
 	case err == nil && s3.IsURL(service["BACKUP_TO"]):
 		announce("the settings of "+path, func(name string) string { return service[name] }, s3.Options{
-			AllowHTTP:             strings.Contains(service["BACKUP_OPTIONS"], "--s3-allow-http"),
-			AllowInstanceMetadata: strings.Contains(service["BACKUP_OPTIONS"], "--s3-instance-metadata"),
+			AllowHTTP:             hasFlag(service["BACKUP_OPTIONS"], "--s3-allow-http"),
+			AllowInstanceMetadata: hasFlag(service["BACKUP_OPTIONS"], "--s3-instance-metadata"),
 		}, true)
 	case err != nil && !errors.Is(err, fs.ErrNotExist) && isUpgrade:
 		fmt.Fprintf(r.out, "The backup service's AWS settings were not checked (%v). Run the check as root.\n", err)
 	}
 }
 
-// readBackupEnvironment returns the variables that systemd gives the backup service. A value must be on one line.
+func hasFlag(options, flag string) bool {
+	return strings.Contains(options, flag) && !strings.Contains(options, flag+"=false")
+}
+
+var (
+	// assignment captures a name in an EnvironmentFile, and its value in single quotes, in double quotes or in none.
+	assignment = regexp.MustCompile(`(?ms)^[ \t]*(\w+)[ \t]*=[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\.)*)"|((?:[^\n\\]|\\.)*))`)
+	// escape matches a backslash that continues a line, or that protects the captured character.
+	escape = regexp.MustCompile(`\\(?:\n|(["'\\$ ]))`)
+)
+
+// readBackupEnvironment returns the variables that systemd gives the backup service.
 func readBackupEnvironment(path string) (map[string]string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -64,10 +76,8 @@ func readBackupEnvironment(path string) (map[string]string, error) {
 	if account, err := user.Lookup(backupUser); err == nil {
 		variables["HOME"] = account.HomeDir
 	}
-	for line := range strings.Lines(string(text)) {
-		if name, value, ok := strings.Cut(line, "="); ok { // a comment yields a name that nobody asks for
-			variables[strings.TrimSpace(name)] = strings.Trim(strings.TrimSpace(value), `"'`)
-		}
+	for _, m := range assignment.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\r", "\n"), -1) {
+		variables[m[1]] = m[2] + escape.ReplaceAllString(m[3]+strings.TrimSpace(m[4]), "$1")
 	}
 	return variables, nil
 }
