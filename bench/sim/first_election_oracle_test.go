@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"troupe/wire"
 )
 
 // firstElectionRun judges a first election by the acknowledged writes, and by what the servers tell the operator.
@@ -17,7 +15,7 @@ type firstElectionRun struct {
 	givenUp         map[string]bool // the writes that the operator has discarded, or knows to be lost
 	silentSince     time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
 	decoded         map[logEnd]map[string]bool
-	warnedOf        map[wire.ServerID]bool // the servers that a warning has ever named
+	firstDisks      map[*node]diskKind
 	warningsDueFrom time.Duration
 	remedies        int
 	lastFailure     time.Duration // by when all servers have started, and the failure is over
@@ -34,12 +32,13 @@ const (
 func newFirstElectionRun(w *world) *firstElectionRun {
 	w.writes = 1000 // later than the names on the disks
 	w.write()
-	return &firstElectionRun{w: w, givenUp: make(map[string]bool), warnedOf: make(map[wire.ServerID]bool),
+	return &firstElectionRun{w: w, givenUp: make(map[string]bool), firstDisks: make(map[*node]diskKind),
 		decoded: make(map[logEnd]map[string]bool)}
 }
 
 // expect notes the writes on a server's disk.
-func (r *firstElectionRun) expect(n *node) {
+func (r *firstElectionRun) expect(n *node, kind diskKind) {
+	r.firstDisks[n] = kind
 	for name := range n.disk.writes(n.disk.committed) {
 		if name != "" && name != "zookeeper" && !slices.Contains(r.earlier, name) {
 			r.earlier = append(r.earlier, name)
@@ -50,11 +49,8 @@ func (r *firstElectionRun) expect(n *node) {
 
 func (r *firstElectionRun) fail(n *node, kind failureKind) {
 	r.w.tracef("FAILURE of %v: %s", n, kind)
-	// The warning ends when the absent voter links. If the voter is lost before it has reported its writes, nobody else can.
-	// A link comes up at its two ends at different times, so the voter's own end counts.
-	unlinked := slices.DeleteFunc(r.running(), func(o *node) bool { return n.streams[o.id] != nil })
-	if kind == permanentLoss && r.warnedOf[n.id] && !r.isWarnedOf(n, unlinked) {
-		r.giveUp(n)
+	if kind == permanentLoss && (r.hasEndedWarning(n) || r.isUpdatingRolledBackDisk(n)) {
+		r.giveUpLastCopies(n)
 	}
 	n.crash(r.w.oneIn(2))
 	if kind == permanentLoss {
@@ -62,6 +58,33 @@ func (r *firstElectionRun) fail(n *node, kind failureKind) {
 		return
 	}
 	r.w.after(r.w.randUpTo(shortGap), n.boot)
+}
+
+// hasEndedWarning reports whether an absent voter has linked. If it is lost before it has reported its writes, nobody else can.
+// A link comes up at its two ends at different times, so the voter's own end counts.
+func (r *firstElectionRun) hasEndedWarning(n *node) bool {
+	unlinked := slices.DeleteFunc(r.running(), func(o *node) bool { return n.streams[o.id] != nil })
+	return n.wasAbsent && !isWarnedOf(n, unlinked)
+}
+
+// isUpdatingRolledBackDisk reports whether a member is synchronizing a disk that is back at the time before the growth. With a
+// part of the member's log, that disk is like a lagging member's, and a quorum of members warns of nobody.
+func (r *firstElectionRun) isUpdatingRolledBackDisk(leader *node) bool {
+	return r.firstDisks[leader] == memberDisk && slices.ContainsFunc(r.running(), func(n *node) bool {
+		isRolledBack := r.firstDisks[n] == originalDisk || r.firstDisks[n] == olderClone
+		isSynchronizing := n.follower != nil && n.leaderID == leader.id && !n.serving
+		return isRolledBack && isSynchronizing
+	})
+}
+
+// giveUpLastCopies exempts the earlier writes that only a lost server has.
+func (r *firstElectionRun) giveUpLastCopies(lost *node) {
+	for _, name := range r.earlier {
+		isElsewhere := slices.ContainsFunc(r.running(), func(n *node) bool { return n != lost && r.writesOf(n)[name] })
+		if r.writesOf(lost)[name] && !isElsewhere {
+			r.givenUp[name] = true
+		}
+	}
 }
 
 func (r *firstElectionRun) running() []*node {
@@ -159,7 +182,7 @@ func (r *firstElectionRun) isReported(name string, group []*node) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.w.nodes, func(holder *node) bool {
-		warns := r.isWarnedOf(holder, group)
+		warns := isWarnedOf(holder, group)
 		isRefused := holder.alive && !holder.serving
 		if isRefused && holder.reportsLostWrites() && r.w.copies(false)[name] {
 			return true
@@ -168,10 +191,8 @@ func (r *firstElectionRun) isReported(name string, group []*node) bool {
 	})
 }
 
-func (r *firstElectionRun) isWarnedOf(absent *node, by []*node) bool {
-	warns := slices.ContainsFunc(by, func(n *node) bool { return slices.Contains(n.disk.absentVoters, absent.id) })
-	r.warnedOf[absent.id] = r.warnedOf[absent.id] || warns
-	return warns
+func isWarnedOf(absent *node, by []*node) bool {
+	return slices.ContainsFunc(by, func(n *node) bool { return slices.Contains(n.disk.absentVoters, absent.id) })
 }
 
 // writesOf returns the writes on the disk of a server. It decodes each log once.

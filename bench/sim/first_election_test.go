@@ -188,7 +188,7 @@ func (c firstElection) run(seed int, disks *diskSet, bug PlantedBug, trace func(
 			w.configure(n)
 			disks.give(n, c.disks[i], c.trimmed)
 			n.trustsEmptyServers = c.trusted && c.disks[i].isEmpty()
-			r.expect(n)
+			r.expect(n, c.disks[i])
 			w.tracef("%v has the disk %v", n, c.disks[i])
 			gap := shortGap
 			if i == len(c.disks)-1 || c.lateStarts>>(i+1)&1 == 1 {

@@ -70,6 +70,7 @@ type node struct {
 	highestAccepted      wire.Epoch // for the checker: the highest epoch that any disk of this server has durably accepted
 	highestCurrent       wire.Epoch // likewise, the highest durable current epoch
 	discoveredEpoch      wire.Epoch // for the checker: the epoch with which this server last ended discovery as leader
+	wasAbsent            bool       // for the checker: an election has gone on without this server, and stored a warning
 	trustsEmptyServers   bool       // the server was started with trustEmptyServers
 	mayOverrideRules     bool       // see the method of membership.Start
 

@@ -142,6 +142,9 @@ func (n *node) ReportAbsentVoters(voters []wire.ServerID) {
 func (n *node) StoreAbsentVoters(voters []wire.ServerID) {
 	n.tracef("has gone on without %v", voters)
 	n.disk.absentVoters = slices.Concat(n.disk.absentVoters, voters)
+	for _, other := range n.w.nodes {
+		other.wasAbsent = other.wasAbsent || slices.Contains(voters, other.id)
+	}
 }
 
 // ReportFencedCopy implements lifecycle.Host.
