@@ -55,8 +55,8 @@ var parts = []part{
 	{name: "sessions", minutes: 2, troupeOnly: true, write: from(writeScenarios), command: "scenario --servers 3 --scenarios failover,storm --rounds 1",
 		full:  "--settle 3s --failover-sessions 27000", // two thirds of them must fit a limit of 20,000 open files
 		smoke: "--settle 0s --for 1s --failover-sessions 200 --failover-watches 2000 --storm-sessions 200"},
-	{name: "tree", minutes: 2, troupeOnly: true, write: from(writeScenarios), command: "scenario --scenarios watches,large-tree --offline-fill --rounds 1",
-		full: "--settle 3s --for 8s --watches 5000000 --tree-znodes 5000000", smoke: "--settle 0s --for 400ms --watches 10000 --tree-znodes 20000"},
+	{name: "tree", minutes: 3, troupeOnly: true, write: from(writeScenarios), command: "scenario --scenarios watches,large-tree --offline-fill --rounds 1",
+		full: "--settle 3s --for 40s --watches 5000000 --tree-znodes 5000000", smoke: "--settle 0s --for 400ms --watches 10000 --tree-znodes 20000"},
 }
 
 func selectParts(names []string) (selected []part, err error) {
