@@ -28,19 +28,7 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		return c, err
 	}
 	if !held.HasData {
-		if emptied, err := importer.IsEmptied(cfg, o); emptied || err != nil {
-			return peermsg.NodeInfo{DataImported: true, IsEmptied: true}, err
-		}
-		files, err := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
-		if files == nil || err != nil {
-			return c, err
-		}
-		last, err := files.EndZxid()
-		if err != nil { // the import reports the damage
-			return peermsg.NodeInfo{DataImported: true}, nil
-		}
-		// The files of an unused ZooKeeper end at 0, which peers would take for unknown.
-		return peermsg.NodeInfo{DataImported: true, ImportZxid: max(last, 1)}, nil
+		return describeZooKeeperFiles(cfg, o)
 	}
 	c.DataImported = held.ImportedZxid != 0
 	if left {
@@ -69,6 +57,25 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		c.ImportZxid = held.ImportedZxid
 	}
 	return c, errors.Join(err, log.Close())
+}
+
+// describeZooKeeperFiles describes what a server without data of its own could import.
+func describeZooKeeperFiles(cfg *config.Config, o persistence.Options) (c peermsg.NodeInfo, err error) {
+	if c.IsEmptied, err = importer.IsEmptied(cfg, o); err != nil {
+		return c, err
+	}
+	files, err := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
+	if files == nil || err != nil {
+		if c.IsEmptied { // damaged files must not keep it from joining empty
+			return peermsg.NodeInfo{DataImported: true, IsEmptied: true}, nil
+		}
+		return c, err
+	}
+	c.DataImported = true
+	if last, err := files.EndZxid(); err == nil { // otherwise the import reports the damage
+		c.ImportZxid = max(last, 1) // the files of an unused ZooKeeper end at 0, which peers would take for unknown
+	}
+	return c, nil
 }
 
 // checkNonMember returns the error that a self-managed server which is not a member would report about its data at

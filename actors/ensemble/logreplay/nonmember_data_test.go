@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
+	"troupe/actors/ensemble/importer"
 	"troupe/persistence"
 )
 
@@ -19,5 +20,18 @@ func TestDescribeNonMemberData_KnowsWhereTheFilesOfAnUnusedZooKeeperEnd(t *testi
 	require.NoError(t, err)
 	if !info.DataImported || info.ImportZxid == 0 {
 		t.Errorf("got %+v, want an import with a known end", info)
+	}
+}
+
+func TestDescribeNonMemberData_KnowsWhereFilesEndThatItHasImportedBefore(t *testing.T) {
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(cfg.DataDir, "version-2"), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "version-2", "snapshot.17"), nil, 0o600))
+	require.NoError(t, os.WriteFile(importer.RecordPath(&cfg), nil, 0o600))
+	info, err := DescribeNonMemberData(&cfg, persistence.Options{}, false)
+	require.NoError(t, err)
+	if !info.DataImported || !info.IsEmptied || info.ImportZxid != 0x17 {
+		t.Errorf("got %+v, want an emptied server whose import ends at 0x17", info)
 	}
 }
