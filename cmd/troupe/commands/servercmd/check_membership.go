@@ -27,7 +27,7 @@ func (r *checkReport) checkFormerSize(cfg *config.Config) {
 func (r *checkReport) checkFormerMember(cfg *config.Config) {
 	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
 	if cfg.Gather.Enabled() && stored.HasLeft && stored.ServerID != 0 {
-		fmt.Fprintf(r.out, "This server has left an ensemble, and can rejoin it. Another ensemble that has a server %d "+
+		fmt.Fprintf(r.out, "This server has left an ensemble. An ensemble in which a voter or a serving observer has the id %d "+
 			"refuses it until you empty its dataDir and dataLogDir.\n", stored.ServerID)
 	}
 }

@@ -116,8 +116,32 @@ func TestCheck_AnnouncesThatAnotherEnsembleMayRefuseAFormerMember(t *testing.T) 
 		require.NoError(t, err)
 		var out strings.Builder
 		(&checkReport{out: &out, errs: io.Discard}).checkFormerMember(&cfg)
-		if strings.Contains(out.String(), "that has a server 2") != hasLeft {
+		if strings.Contains(out.String(), "has the id 2") != hasLeft {
 			t.Errorf("got %q, want a note: %t", &out, hasLeft)
+		}
+	}
+}
+
+func TestCheck_AnnouncesHowStandaloneZooKeeperFilesAreCompared(t *testing.T) {
+	for name, c := range map[string]struct {
+		members             string
+		compares, exception bool
+	}{
+		"standalone":   {},
+		"static":       {members: "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2", compares: true},
+		"self-managed": {members: "ensemble.servers=a,b,c", compares: true, exception: true},
+	} {
+		dir := t.TempDir()
+		require.NoError(t, os.CopyFS(filepath.Join(dir, "version-2"), os.DirFS("../../backup/testdata/format1/version-2")))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "myid"), []byte("1"), 0o600))
+		file := filepath.Join(dir, "zoo.cfg")
+		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ndataDir="+dir+"\n"+c.members), 0o600))
+		cfg, err := config.LoadPartial(file)
+		require.NoError(t, err)
+		var out strings.Builder
+		require.NoError(t, checkOldData(&cfg, &out, io.Discard))
+		if strings.Contains(out.String(), standaloneDataNote) != c.compares || strings.Contains(out.String(), twoImportersNote) != c.exception {
+			t.Errorf("%s: the check prints %q, want %+v", name, &out, c)
 		}
 	}
 }
