@@ -369,15 +369,15 @@ var reasonTexts = [numKinds]reasonText{
 	RecoveredDiskCannotLead: {"recovery_waiting", "the newest recovered disk is that of server %v, which cannot lead because it is an observer or has weight 0",
 		"make it a voter of nonzero weight in every zoo.cfg, " + recoverDisks},
 	VoterWithDataSilent: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble, and the first election waits for it without a time limit",
-		"start it, with the membership configuration of this server. If it runs and has other data, see Make one side join the other in " +
-			"'troupe help recovery'. " + CheckNetworkFirst + "If it is permanently lost, restart each server that reports this code, to go on without its data"},
+		"start it, with the membership configuration of this server. If it runs, do what its own status says, and if it has other data, " +
+			"see Make one side join the other in 'troupe help recovery'. " + CheckNetworkFirst + "If it is permanently lost, restart each server that reports this code, to go on without its data"},
 	NewestCannotLead: {"peer_has_data", "the latest data are those of %v, which cannot lead because it is an observer or has weight 0",
 		"make it a voter of nonzero weight in every zoo.cfg, and restart the servers"},
 	AwaitingOtherElection: {"electing", "no leader has been elected yet, and the election waits for %v",
 		"if this persists, run 'troupe status' there, and do what it says"},
 	EmptyAwaitsRecovery: {"join_only", "this server is empty, and waits for the recovered servers that have data (unreachable: %v)",
-		"start them, after 'troupe ensemble recover' on each. To bootstrap an empty ensemble instead, stop the servers, " +
-			"run 'troupe ensemble recover --undo' on each, and start them"},
+		"start them, after 'troupe ensemble recover' on each (with --again after an earlier recovery). " +
+			"To bootstrap an empty ensemble instead, stop the servers, run 'troupe ensemble recover --undo' on each, and start them"},
 	ImportNeedsAll: {"quorum_data_lost", "too few voters have the imported data, and the empty voters count only once all have answered; these are missing: %v",
 		"start them. " + CheckNetworkFirst +
 			"If they are permanently lost, give the empty voters the same data, or set trustEmptyServers=true on them for one start"},
