@@ -216,6 +216,31 @@ func TestAutopilot_KeepsAMemberWhoseIDAFormerMemberOfAnotherEnsembleHas(t *testi
 	e.is("1 2 3")
 }
 
+func TestAutopilot_RefusesAFormerMemberOnlyIfAVoterOrAServingObserverHasItsID(t *testing.T) {
+	for name, c := range map[string]struct {
+		id                wire.ServerID
+		isAway, isRefused bool
+	}{
+		"the first voter":    {id: 1, isRefused: true},
+		"a serving observer": {id: 4, isRefused: true},
+		"a silent observer":  {id: 4, isAway: true},
+		"nobody":             {id: 9},
+	} {
+		e := begin(t, 4, 0)
+		e.pass(time.Minute)
+		e.is("1 2 3 / 4")
+		e.away[c.id] = c.isAway
+		e.pass(time.Second)
+		q, err := membership.RequestIn(peermsg.NodeInfo{Request: peermsg.RequestJoin, ID: c.id, DiskID: "other", ServerLine: "other:2888:3888;2181"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, why := e.k.HandleRequest(q, e.v); strings.Contains(why, "another server has its id") != c.isRefused {
+			t.Errorf("%s: got the answer %q, want a refusal: %t", name, why, c.isRefused)
+		}
+	}
+}
+
 // TestAutopilot_GivesWipedServerANewID: a server that has lost its disk rejoins at its old address with a new id.
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)

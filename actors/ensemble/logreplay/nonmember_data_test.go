@@ -35,3 +35,21 @@ func TestDescribeNonMemberData_KnowsWhereFilesEndThatItHasImportedBefore(t *test
 		t.Errorf("got %+v, want an emptied server whose import ends at 0x17", info)
 	}
 }
+
+func TestDescribeNonMemberData_IgnoresUnreadableFilesOnlyIfItHasImportedThem(t *testing.T) {
+	cfg := config.Default()
+	cfg.DataDir = t.TempDir()
+	info, err := DescribeNonMemberData(&cfg, persistence.Options{}, false)
+	if err != nil || info.DataImported {
+		t.Errorf("without files: got %+v and %v, want an empty server", info, err)
+	}
+	require.NoError(t, os.Mkdir(filepath.Join(cfg.DataDir, "version-2"), 0o700))
+	require.NoError(t, os.Symlink("nowhere", filepath.Join(cfg.DataDir, "version-2", "snapshot.17")))
+	if _, err := DescribeNonMemberData(&cfg, persistence.Options{}, false); err == nil {
+		t.Error("an unreadable snapshot is no error before the first import")
+	}
+	require.NoError(t, os.WriteFile(importer.RecordPath(&cfg), nil, 0o600))
+	if info, err := DescribeNonMemberData(&cfg, persistence.Options{}, false); err != nil || !info.IsEmptied {
+		t.Errorf("after an import: got %+v and %v, want an emptied server", info, err)
+	}
+}

@@ -29,7 +29,7 @@ func TestIgnoredEndpoint_IsRefusedOnlyIfAmazonWouldGetTheRequest(t *testing.T) {
 		"services without a service":   {config: "[default]\nservices = own\n[services own]\n" + endpoint, refusal: "names no service"},
 		"a header without its prefix":  {env: []string{"AWS_PROFILE=p"}, config: "[p]\n" + endpoint, credentials: "[p]\n" + keys("P"), refusal: "[profile p]"},
 		"missing services with a role": {env: []string{onlyStore}, config: "[default]\nservices = own\n" + assumed, refusal: "[services own]"},
-		"nested under sts with a role": {env: []string{onlyStore}, config: "[default]\n" + assumed + "sts =\n " + endpoint, refusal: "nested under sts"},
+		"nested under sts with a role": {env: []string{onlyStore}, config: "[default]\n" + assumed + "sts =\n " + endpoint, refusal: "move it to a services section"},
 		"a rented machine":             {config: "[default]\ns3 =\n endpoint_url = https://ec2-192-0-2-1.compute-1.amazonaws.com\n", refusal: "nested under s3"},
 
 		"nested, and Amazon's STS":        {config: "[default]\n" + assumed + "sts =\n endpoint_url = https://sts.eu-west-1.amazonaws.com\n", warning: "nested under sts"},
@@ -43,6 +43,8 @@ func TestIgnoredEndpoint_IsRefusedOnlyIfAmazonWouldGetTheRequest(t *testing.T) {
 		"Amazon by a variable":            {env: []string{"AWS_ENDPOINT_URL_S3=https://s3.amazonaws.com"}, config: "[default]\n" + nested, warning: "nested"},
 
 		"a profile among the keys": {env: []string{withKeyID, withSecret, "AWS_PROFILE=p"}, credentials: "[p]\n"},
+		"a foreign bare header":    {env: []string{"AWS_PROFILE=p"}, config: "[q]\n" + endpoint, credentials: "[p]\n" + keys("P")},
+		"an endpoint among keys":   {env: []string{"AWS_PROFILE=p"}, credentials: "[p]\n" + keys("P") + endpoint},
 		"another profile's":        {config: "[default]\n[profile other]\nservices = gone\n" + nested},
 		"another service's":        {config: "[default]\ndynamodb =\n  " + endpoint},
 		"other nested settings":    {config: "[default]\ns3 =\n  addressing_style = path\n  # " + endpoint + "  endpoint_url =\n"},
