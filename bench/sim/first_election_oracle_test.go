@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"troupe/wire"
 )
 
 // firstElectionRun judges a first election by the acknowledged writes, and by what the servers tell the operator.
@@ -15,12 +17,18 @@ type firstElectionRun struct {
 	givenUp         map[string]bool // the writes that the operator has discarded, or knows to be lost
 	silentSince     time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
 	decoded         map[logEnd]map[string]bool
-	firstDisks      map[*node]diskKind
+	firstDisks      map[*node]firstDiskState
 	warningsDueFrom time.Duration
 	remedies        int
 	lastFailure     time.Duration // by when all servers have started, and the failure is over
 	lastChange      time.Duration // that, or the time of the last remedy
 	promisedSince   time.Duration // see awaitPromise
+}
+
+// firstDiskState describes the disk with which a server has started.
+type firstDiskState struct {
+	kind diskKind
+	last wire.Zxid
 }
 
 const (
@@ -32,13 +40,14 @@ const (
 func newFirstElectionRun(w *world) *firstElectionRun {
 	w.writes = 1000 // later than the names on the disks
 	w.write()
-	return &firstElectionRun{w: w, givenUp: make(map[string]bool), firstDisks: make(map[*node]diskKind),
+	return &firstElectionRun{w: w, givenUp: make(map[string]bool), firstDisks: make(map[*node]firstDiskState),
 		decoded: make(map[logEnd]map[string]bool)}
 }
 
 // expect notes the writes on a server's disk.
 func (r *firstElectionRun) expect(n *node, kind diskKind) {
-	r.firstDisks[n] = kind
+	last, _ := n.disk.log.last()
+	r.firstDisks[n] = firstDiskState{kind: kind, last: last}
 	for name := range n.disk.writes(n.disk.committed) {
 		if name != "" && name != "zookeeper" && !slices.Contains(r.earlier, name) {
 			r.earlier = append(r.earlier, name)
@@ -70,10 +79,12 @@ func (r *firstElectionRun) hasEndedWarning(n *node) bool {
 // isUpdatingRolledBackDisk reports whether a member is synchronizing a disk that is back at the time before the growth. With a
 // part of the member's log, that disk is like a lagging member's, and a quorum of members warns of nobody.
 func (r *firstElectionRun) isUpdatingRolledBackDisk(leader *node) bool {
-	return r.firstDisks[leader] == memberDisk && slices.ContainsFunc(r.running(), func(n *node) bool {
-		isRolledBack := r.firstDisks[n] == originalDisk || r.firstDisks[n] == olderClone
+	return r.firstDisks[leader].kind == memberDisk && slices.ContainsFunc(r.running(), func(n *node) bool {
+		first := r.firstDisks[n]
+		last, _ := n.disk.log.last()
+		isRolledBack := first.kind == originalDisk || first.kind == olderClone
 		isSynchronizing := n.follower != nil && n.leaderID == leader.id && !n.serving
-		return isRolledBack && isSynchronizing
+		return isRolledBack && isSynchronizing && last > first.last
 	})
 }
 
