@@ -113,7 +113,7 @@ func (s *Server) Pause() {
 	}
 }
 
-// CutOff partitions the server from its peers. Clients can still reach it. It disconnects them about two seconds after it has
+// CutOff partitions the server from its peers. Clients can still reach it. It disconnects them within five seconds after it has
 // lost its leader or, if Config sets syncLimit, after that many ticks, as in production.
 func (s *Server) CutOff() {
 	s.cut.Store(true)
