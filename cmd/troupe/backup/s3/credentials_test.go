@@ -78,7 +78,8 @@ var workingSetups = map[string]struct {
 	"a name with a comment sign": {setup{env: []string{"AWS_PROFILE=team #1"}, config: "[profile 'team #1']\n" + keys("P")}, "P"},
 	"a name as 0.11.0 needed it": {setup{env: []string{"AWS_PROFILE='a b'", "AWS_ENDPOINT_URL"},
 		config: "[profile 'a b']\nendpoint_url = MOCK\n", credentials: "['a b']\n" + keys("P")}, "P"},
-	"a quoted comment sign": {setup{config: "[default]\n" + keys("FILE") + "[profile 'team #1']\n" + keys("OTHER")}, "FILE"},
+	"quotes in the credentials file": {setup{credentials: "[default]\n" + keys("FILE") + "['default']\n" + keys("OTHER")}, "FILE"},
+	"a quoted comment sign":          {setup{config: "[default]\n" + keys("FILE") + "[profile 'team #1']\n" + keys("OTHER")}, "FILE"},
 
 	"the CLI's retry mode": {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},
 	"invalid tuning": {setup{config: "[default]\nmax_attempts =\ndefaults_mode = x\nrequest_checksum_calculation = x\ndisable_request_compression = x\n" +

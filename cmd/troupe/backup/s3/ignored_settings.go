@@ -52,7 +52,7 @@ func isAmazons(endpoint string) bool {
 }
 
 // amazonsService matches the hosts of S3 and STS, but not a machine that runs another store at Amazon.
-var amazonsService = regexp.MustCompile(`^(https?://)?(s3|sts)(-fips)?(\.[a-z]+(-[a-z]+)+-\d+)?\.amazonaws\.com(\.cn)?([:/]|$)`)
+var amazonsService = regexp.MustCompile(`^(https?://)?(s3|sts)(-fips)?(\.[a-z]+(-[a-z]+)+-\d+)?\.(amazonaws\.com(\.cn)?|api\.aws)([:/]|$)`)
 
 func (p profile) ignoredSettings() (all []ignoredSetting) {
 	both, services := []string{"s3", "sts"}, "services "+p.ServicesSectionName
@@ -63,7 +63,7 @@ func (p profile) ignoredSettings() (all []ignoredSetting) {
 			services: both,
 		})
 	}
-	name := p.sectionName()
+	name := maskCommentSigns(p.name)
 	for _, f := range []*sharedFile{&p.configFile, &p.credentialsFile} {
 		for _, e := range f.endpointLines() {
 			s := ignoredSetting{services: both, isAmazons: isAmazons(e.url) || amazonsService.MatchString(e.url)}

@@ -27,12 +27,13 @@ type profile struct {
 // loadProfile reads the profile that AWS_PROFILE selects. A missing file or profile is no error.
 func loadProfile(env Environment) (profile, error) {
 	named := env.first("AWS_PROFILE", "AWS_DEFAULT_PROFILE")
+	keepsQuotes := strings.IndexAny(named, `'"`) == 0 // for 0.11.0, users had to repeat a header's quotation marks in the name
 	p := profile{
 		env:             env,
 		name:            cmp.Or(named, "default"),
 		isNamed:         named != "",
-		configFile:      readSharedFile("config", env.sharedFilePath("AWS_CONFIG_FILE", "config")),
-		credentialsFile: readSharedFile("credentials", env.sharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "credentials")),
+		configFile:      readSharedFile("config", env.sharedFilePath("AWS_CONFIG_FILE", "config"), keepsQuotes),
+		credentialsFile: readSharedFile("credentials", env.sharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "credentials"), keepsQuotes),
 	}
 	// A service may run with the HOME of another user.
 	isAnothers := errors.Is(p.configFile.err, fs.ErrPermission) && !p.isNamed && p.env.first("AWS_CONFIG_FILE") == ""
@@ -66,16 +67,9 @@ func loadProfile(env Environment) (profile, error) {
 	return p, nil
 }
 
-// sectionName returns the profile's name as it is in a sharedFile's text. For 0.11.0, users had to repeat a header's
-// quotation marks in AWS_PROFILE.
-func (p profile) sectionName() string {
-	header := unquoteHeader("[" + p.name + "]")
-	return header[1 : len(header)-1]
-}
-
 func (p *profile) parse() error {
 	return p.withFiles(func(configs, credentials []string) (err error) {
-		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.sectionName(), func(o *config.LoadSharedConfigOptions) {
+		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), maskCommentSigns(p.name), func(o *config.LoadSharedConfigOptions) {
 			o.ConfigFiles = configs
 			o.CredentialsFiles = credentials
 		})

@@ -28,13 +28,13 @@ type sharedFile struct {
 }
 
 // readSharedFile reads and checks a file. A missing file is no error.
-func readSharedFile(kind, path string) sharedFile {
+func readSharedFile(kind, path string, keepsQuotes bool) sharedFile {
 	f := sharedFile{path: path}
 	info, err := os.Stat(path)
 	if err == nil {
 		f.exists = true
 		f.needsCopy = !info.Mode().IsRegular()
-		err = f.read()
+		err = f.read(keepsQuotes)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		f.err = fmt.Errorf("cannot read the AWS %s file %s: %w", kind, path, err)
@@ -45,7 +45,7 @@ func readSharedFile(kind, path string) sharedFile {
 // validLine matches a blank line, a comment, a section's header, a setting, or an indented line that continues one.
 var validLine = regexp.MustCompile(`^(\s*$|\s*[#;]|\s*\[.*\]\s*([#;].*)?$|\s*[^\[\s].*[=:]|\s+[^\[\s])`)
 
-func (f *sharedFile) read() error {
+func (f *sharedFile) read(keepsQuotes bool) error {
 	in, err := os.Open(f.path)
 	if err != nil {
 		return err
@@ -67,7 +67,10 @@ func (f *sharedFile) read() error {
 			return fmt.Errorf("it is malformed: line %d is neither [SECTION] nor KEY = VALUE", i+1)
 		}
 	}
-	f.text = sectionHeader.ReplaceAllStringFunc(maskCommands(decoded.Content), unquoteHeader)
+	f.text = sectionHeader.ReplaceAllStringFunc(maskCommands(decoded.Content), maskCommentSigns)
+	if !keepsQuotes {
+		f.text = sectionHeader.ReplaceAllStringFunc(f.text, unquoteHeader)
+	}
 	f.text = defaultHeader.ReplaceAllString(f.text, "${1}[default]")
 	f.text = indentedIdentity.ReplaceAllString(f.text, "$1")
 	f.needsCopy = f.needsCopy || f.text != string(data)
@@ -75,17 +78,22 @@ func (f *sharedFile) read() error {
 }
 
 // unquoteHeader removes the quotation marks with which the AWS CLI writes [profile 'night backup'], and which the SDK takes
-// for a part of the name. It masks comment signs, for which the SDK would add the section's settings to the previous one.
+// for a part of the name.
 func unquoteHeader(header string) string {
 	if quotedHeader.MatchString(header) {
 		header = quotation.ReplaceAllString(header, "$1$2")
 	}
-	return commentSign.ReplaceAllStringFunc(header, maskSyntax.Replace)
+	return header
+}
+
+// maskCommentSigns masks the signs in a section's name for which the SDK would add its settings to the previous section.
+func maskCommentSigns(name string) string {
+	return commentSign.ReplaceAllStringFunc(name, maskSyntax.Replace)
 }
 
 var (
 	sectionHeader = regexp.MustCompile(`(?m)^[ \t]*\[([^\]\n]*)\]`)
-	quotedHeader  = regexp.MustCompile(`^[ \t]*\[[ \t]*(?:(?:profile|sso-session|services)[ \t]+)?['"]`)
+	quotedHeader  = regexp.MustCompile(`^[ \t]*\[[ \t]*(?:profile|sso-session|services)[ \t]+['"]`)
 	quotation     = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
 	commentSign   = regexp.MustCompile(`[#;]`)
 	// defaultHeader matches the default profile's other name. If a file has both, the SDK drops the section [default].
