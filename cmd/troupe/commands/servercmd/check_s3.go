@@ -55,13 +55,19 @@ func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
 	}
 }
 
+// hasFlag reports whether the last use of a boolean flag sets it.
 func hasFlag(options, flag string) bool {
-	return strings.Contains(options, flag) && !strings.Contains(options, flag+"=false")
+	last := strings.LastIndex(options, flag)
+	return last >= 0 && !strings.HasPrefix(options[last:], flag+"=false")
 }
 
+// quotedPart captures a part of a value in single or in double quotes. An unclosed quote lasts to the end of the file.
+const quotedPart = `[ \t]*(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)`
+
 var (
-	// assignment captures a name in an EnvironmentFile, and its value in single quotes, in double quotes or in none.
-	assignment = regexp.MustCompile(`(?ms)^[ \t]*(\w+)[ \t]*=[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\.)*)"|((?:[^\n\\]|\\.)*))`)
+	// assignment captures a name in an EnvironmentFile, the quoted parts with which its value begins, and the rest.
+	assignment  = regexp.MustCompile(`(?ms)^[ \t]*(?P<name>\w+)[ \t]*=(?P<quoted>(?:` + quotedPart + `)*)(?P<rest>(?:[^\n\\]|\\.)*)`)
+	quotedParts = regexp.MustCompile(`(?s)` + quotedPart)
 	// escape matches a backslash that continues a line, or that protects the captured character.
 	escape = regexp.MustCompile(`\\(?:\n|(["'\\$ ]))`)
 )
@@ -77,7 +83,12 @@ func readBackupEnvironment(path string) (map[string]string, error) {
 		variables["HOME"] = account.HomeDir
 	}
 	for _, m := range assignment.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\r", "\n"), -1) {
-		variables[m[1]] = m[2] + escape.ReplaceAllString(m[3]+strings.TrimSpace(m[4]), "$1")
+		value := ""
+		for _, part := range quotedParts.FindAllStringSubmatch(m[assignment.SubexpIndex("quoted")], -1) {
+			value += part[1] + escape.ReplaceAllString(part[2], "$1")
+		}
+		rest := escape.ReplaceAllString(strings.TrimLeft(m[assignment.SubexpIndex("rest")], " \t"), "$1")
+		variables[m[assignment.SubexpIndex("name")]] = value + strings.TrimRight(rest, " \t")
 	}
 	return variables, nil
 }
