@@ -84,7 +84,7 @@ func writeSummary(b *report.Document, all results, _ string) error {
 	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s %s%s %s",
 		strings.Join(releases, " or "), strings.Join(sources, ";"), describeClient(all), choice, method,
 		"A tie is a difference of less than a tenth, or one that chance can explain: the range of the rounds' ratios includes 1 or, "+
-		"for a time, the ranges of the runs overlap.")
+			"for a time, the ranges of the runs overlap.")
 	return err
 }
 
