@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/telemetry/event"
 	"troupe/wire"
 )
@@ -216,6 +217,8 @@ func TestHistory_TakesWhatACommandHasLeftOnce(t *testing.T) {
 	if err := event.RecordOffline(dir, event.BackupRestored, "7 writes were discarded"); err != nil {
 		t.Fatal(err)
 	}
+	recorded := time.Now().UnixMilli()
+	wait.Until(t, "the next millisecond, by which the history orders events", func() bool { return time.Now().UnixMilli() > recorded })
 	if _, logged := runServer(dir, "1.0"); !strings.Contains(logged, `"code":"backup_restored"`) {
 		t.Errorf("log = %s, want the restore", logged)
 	}
