@@ -146,9 +146,11 @@ class CLibrary:
 class ClickHouse:
     """Its cache is that of user-defined functions, and its writes are the rows of a KeeperMap table."""
 
+    # Every embedded engine has the server UUID 0. With one sessions_path, two of them would end each other's sessions.
     CONFIG = """<clickhouse>
       <zookeeper><node><host>%s</host><port>%s</port><secure>%d</secure></node><use_compression>%d</use_compression>
-        <session_timeout_ms>%d</session_timeout_ms><operation_timeout_ms>60000</operation_timeout_ms></zookeeper>
+        <session_timeout_ms>%d</session_timeout_ms><operation_timeout_ms>60000</operation_timeout_ms>
+        <sessions_path>/clickhouse/sessions/%d</sessions_path></zookeeper>
       %s
       <send_crash_reports><enabled>false</enabled></send_crash_reports>
       <keeper_map_path_prefix>/maps</keeper_map_path_prefix>
@@ -163,7 +165,7 @@ class ClickHouse:
 
         with open("config.xml", "w") as config:
             tls = self.TLS % (IDENTITY, IDENTITY, CA) if IDENTITY else ""
-            config.write(self.CONFIG % (*address.split(":"), bool(tls), self.compressed, timeout, tls))
+            config.write(self.CONFIG % (*address.split(":"), bool(tls), self.compressed, timeout, os.getpid(), tls))
         self.engine = session.Session("file:%s/db?config-file=%s/config.xml" % (os.getcwd(), os.getcwd()))
         self.engine.query("create database d engine=Atomic")
         self.engine.query("create table d.k (k String, v String) engine=KeeperMap('/k') primary key k")
