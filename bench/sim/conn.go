@@ -29,7 +29,7 @@ type conn struct {
 	sessionHandler  *sessions.Clients        // the session handler of the server's current leader or follower role
 	answeredAt      time.Duration            // for the checker: when the client was last sent anything
 	earlierWrites   int                      // for the checker: the client's counter when it connected
-	leaderLostAt    time.Duration            // for the checker: when the server last lost its leader
+	leaderLostAt    time.Duration            // for the checker: when the server lost its leader, as far as the connection has been told
 	mayBeTurnedAway bool                     // for the checker: the server's tree is being replaced, or may be wrong
 	resubmissions   int
 	closed          bool
@@ -247,16 +247,16 @@ func (c *conn) fromResponder(m any) {
 
 // leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
 // found a leader.
-func (c *conn) leaderLost() {
-	c.leaderLostAt = c.node.w.now
-	c.tellLeaderLost()
-}
+func (c *conn) leaderLost() { c.tellLeaderLost(c.node.w.now) }
 
-func (c *conn) tellLeaderLost() {
-	if c.node.isStuck(gatewayPart, c.tellLeaderLost) {
+func (c *conn) tellLeaderLost(at time.Duration) {
+	if c.node.isStuck(gatewayPart, func() { c.tellLeaderLost(at) }) {
 		return
 	}
-	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.LeaderLost(c.clock(), nil)) })
+	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
+		c.leaderLostAt = at
+		c.performEffects(c.LeaderLost(c.clock(), nil))
+	})
 }
 
 func (c *conn) leaderFound(term int) {

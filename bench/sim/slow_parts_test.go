@@ -9,6 +9,13 @@ func TestSim_SlowPartsDisconnectClientsBeforeSessionsExpire(t *testing.T) {
 	}
 }
 
+// The gateway is so slow that a client still waits for one leader when the server has lost the next.
+func TestSim_SlowGatewayMissesALeader(t *testing.T) {
+	if _, err := Run(Options{Seed: 990634855, Scenario: SlowParts}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, SlowLinks, 20) }
 
 func TestSim_LeaderStaysAndUsesTheBandwidthOfEqualLinks(t *testing.T) { runScenario(t, EqualLinks, 20) }
