@@ -192,6 +192,7 @@ func (w *world) replaceDisk(n *node, d disk) {
 	w.stop(n)
 	n.install(d)
 	w.damaged[n] = true
+	w.splitBrainPossible = w.splitBrainPossible || w.isSoleVoterFromBeforeRestore(n)
 	w.forgetDestroyedWrites()
 	w.after(w.randUpTo(500*time.Millisecond), n.boot)
 }

@@ -153,6 +153,8 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 		"only a majority of clones has the data":            {77100011, nil},
 		"the side that stays lists only itself":             {77200886, nil},
 		"a former member has an id of another ensemble":     {77200607, nil},
+		"a former sole voter meets its restored ensemble": {24197,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAllServers, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
 		"a clone starts while all servers move": {23439,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{MoveAllServers, 0, false}, {CloneServer, 2, false}}}},
 		"the first server returns at a new address": {10381,

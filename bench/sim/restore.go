@@ -80,6 +80,15 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 	}
 }
 
+// isSoleVoterFromBeforeRestore reports whether n's disk is that of a sole voter, whose ensemble a restore has replaced since.
+// Such a server does not fence itself, because it cannot tell that ensemble from a stranger. Both report the split brain.
+func (w *world) isSoleVoterFromBeforeRestore(n *node) bool {
+	isRestored := func(o *node) bool { return o != n && o.disk.restore.ID != "" }
+	hasSameEnsemble := func(o *node) bool { return o != n && o.disk.ensemble == n.disk.ensemble }
+	isSoleVoter := len(w.parseConfig(n.disk.memberState.Config).quorum.Voters) == 1
+	return isSoleVoter && slices.ContainsFunc(w.nodes, isRestored) && !slices.ContainsFunc(w.nodes, hasSameEnsemble)
+}
+
 // servers returns the machines that are meant to be members.
 func (w *world) servers() []*node {
 	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.tree == nil || n.isClone || n.decommissioned })
