@@ -81,7 +81,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 }
 
 // isSoleVoterFromBeforeRestore reports whether n's disk is that of a sole voter, whose ensemble a restore has replaced since.
-// Such a server does not fence itself, because it cannot tell that ensemble from a stranger. Both report the split brain.
+// Such a server does not fence itself, because it cannot tell that ensemble from an unrelated one. Both report the split brain.
 func (w *world) isSoleVoterFromBeforeRestore(n *node) bool {
 	isRestored := func(o *node) bool { return o != n && o.disk.restore.ID != "" }
 	hasSameEnsemble := func(o *node) bool { return o != n && o.disk.ensemble == n.disk.ensemble }
