@@ -250,8 +250,8 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 // test-server) may import a package of bench.
 func TestArch_OperatorCommandsDoNotImportTestHarness(t *testing.T) {
 	allowed := map[string][]string{
-		"troupe/cmd/troupe/commands/testcmd": {"troupe/bench/chaos", "troupe/bench/chaos/procedure", "troupe/bench/chaos/production", "troupe/bench/command"},
-		"troupe/cmd/troupe/testserver":       {"troupe/bench/zktest"},
+		"troupe/cmd/troupe/commands/testcmd":  {"troupe/bench/chaos", "troupe/bench/chaos/procedure", "troupe/bench/chaos/production", "troupe/bench/command"},
+		"troupe/cmd/troupe/server/testserver": {"troupe/bench/zktest"},
 	}
 	all := module(t)
 	ours(all, func(p *pkg) {

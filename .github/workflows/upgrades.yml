@@ -21,7 +21,7 @@ on:
       - actors/ensemble/quorumport/**
       - actors/ensemble/members/**
       - actors/ensemble/logreplay/**
-      - cmd/troupe/backup/**
+      - cmd/troupe/data/backup/**
       - bench/servers/servertest/earlier_releases.go
       - "**/*upgrade*_test.go"
       - "**/*_compat_test.go"

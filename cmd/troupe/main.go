@@ -17,7 +17,7 @@ import (
 	"troupe/cmd/troupe/commands/servercmd"
 	"troupe/cmd/troupe/commands/testcmd"
 	"troupe/cmd/troupe/commands/znodecmd"
-	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/containers/entrypoint"
 	"troupe/cmd/troupe/supervisor"
 )
 

@@ -16,9 +16,9 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
 )
 
 func TestSharedFlags_EveryClientCommandHasTLSAndAuthFlags(t *testing.T) {

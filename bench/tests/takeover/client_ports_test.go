@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/wire"
 )
 

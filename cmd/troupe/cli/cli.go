@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 // maxLineBytes limits a line of a script, which may contain a znode's data.

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire/client"
 )
 

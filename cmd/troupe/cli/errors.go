@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )

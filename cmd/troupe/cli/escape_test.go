@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
 )
 
 // hostile is a test string with escape sequences and control characters that would affect a terminal.

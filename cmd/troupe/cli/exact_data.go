@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )

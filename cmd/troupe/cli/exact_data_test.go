@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"troupe/bench/zktest"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // runOnce runs a command, or a script if there is no argument.

@@ -14,7 +14,7 @@ import (
 
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // update is the flag that re-records testdata: zkCli's output, and the traffic between this shell and Apache ZooKeeper.

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // homoglyphs are Unicode characters that many fonts draw like ASCII. Each resembles the character at the same index in

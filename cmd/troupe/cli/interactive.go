@@ -8,7 +8,7 @@ import (
 	"os"
 	"os/signal"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // runTerminal runs the shell on a terminal.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire/client"
 )
 

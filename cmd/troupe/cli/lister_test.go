@@ -12,7 +12,7 @@ import (
 	"troupe/bench/loadgen"
 	"troupe/bench/servers/servertest/inmemory"
 	"troupe/bench/zktest"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 )
 

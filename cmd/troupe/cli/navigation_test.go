@@ -11,7 +11,7 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/bench/servers/servertest/inmemory"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // scriptCase is a script, with what it prints.

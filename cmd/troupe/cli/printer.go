@@ -7,7 +7,7 @@ import (
 	"io"
 	"sync"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // printer prints the shell's output. It is safe for concurrent use, and never interleaves lines of command output and

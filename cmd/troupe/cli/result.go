@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 )
 

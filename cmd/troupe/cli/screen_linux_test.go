@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/actors/actortest/wait"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 )
 

@@ -3,7 +3,7 @@ package cli
 import (
 	"strings"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/remote"
 )
 
 var sessionCommands = map[string]command{

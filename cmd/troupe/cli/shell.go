@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )

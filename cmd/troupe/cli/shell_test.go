@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )

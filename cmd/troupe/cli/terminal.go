@@ -11,7 +11,7 @@ import (
 	"github.com/clipperhouse/displaywidth"
 	"golang.org/x/term"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // terminal is a line editor on a terminal. Text that is written to it while the user edits a line appears above that

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )

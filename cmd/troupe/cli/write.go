@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/treeedit"

@@ -3,7 +3,7 @@ package cli
 import (
 	"errors"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // ZkCliFlag names the hidden flag with which zkCli.sh runs the shell, to get the exit status of ZooKeeper's script and its

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // normalizeLongFlags rewrites long flags with one dash, as Java and Go tools accept them, so that -config means --config and not

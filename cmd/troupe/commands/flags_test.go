@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 func TestLongFlags_MayHaveOneDash(t *testing.T) {

@@ -1,8 +1,8 @@
 package commands
 
 import (
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/data/backup"
 )
 
 // Parse implements entrypoint.Commands.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 const rootHelp = `Troupe is a coordination server that speaks the ZooKeeper client protocol. It

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 // Tree is the commands of the binary.

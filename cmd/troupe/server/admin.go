@@ -7,7 +7,7 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
-	"troupe/cmd/troupe/ports"
+	"troupe/cmd/troupe/cmdutil/ports"
 )
 
 // serveAdmin starts the admin server, with the reloader of the configuration file if there is one, and returns a

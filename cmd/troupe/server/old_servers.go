@@ -7,7 +7,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/state"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/migration/retire"
 	"troupe/wire"
 )
 

@@ -23,10 +23,10 @@ import (
 	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/goruntime"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/server/goruntime"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 // Process is one run of 'troupe server'.

@@ -12,7 +12,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/container"
+	"troupe/cmd/troupe/containers/imageconfig"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -25,7 +25,7 @@ const (
 // holdClientsForRootACL keeps clients out of a container's new tree until restrictRootACL has run. An anonymous client
 // that waits for the server could otherwise write first, or take the root for itself.
 func holdClientsForRootACL(cfg *config.Config, published *state.Server) {
-	if container.RestrictsRoot() && container.RootACLPending(cfg.DataDir) {
+	if imageconfig.RestrictsRoot() && imageconfig.RootACLPending(cfg.DataDir) {
 		published.SetRootACLPending(reason.RootACLPending.New("it waits for a leader"))
 	}
 }
@@ -33,7 +33,7 @@ func holdClientsForRootACL(cfg *config.Config, published *state.Server) {
 // restrictRootACL restricts the root ACL if ZOO_ENABLE_AUTH asks for that, and returns a channel that is closed when the
 // server first serves clients. It uses an in-process connection, so ports, TLS and required authentication do not matter.
 func (p *Process) restrictRootACL(ctx context.Context, cfg *config.Config, s *actors.Server, published *state.Server) <-chan struct{} {
-	if !container.RestrictsRoot() {
+	if !imageconfig.RestrictsRoot() {
 		return s.Serving()
 	}
 	serving := make(chan struct{})
@@ -78,7 +78,7 @@ func setRootACL(ctx context.Context, cfg *config.Config, s *actors.Server) error
 	dial := func(context.Context, string) (net.Conn, error) {
 		return s.Enter(netip.MustParseAddrPort("127.0.0.1:0"), ids)
 	}
-	return container.RestrictRootACL(ctx, cfg.DataDir,
+	return imageconfig.RestrictRootACL(ctx, cfg.DataDir,
 		client.Options{Servers: []string{"this server"}, SessionTimeout: rootACLTimeout, ConnectTimeout: rootACLTimeout, Dial: dial})
 }
 

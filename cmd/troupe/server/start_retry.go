@@ -11,8 +11,8 @@ import (
 
 	"troupe/actors"
 	"troupe/actors/config"
-	"troupe/cmd/troupe/ports"
-	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/cmdutil/ports"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 const (

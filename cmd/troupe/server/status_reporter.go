@@ -9,7 +9,7 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/state"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/cmdutil/daemon"
 )
 
 // statusPollInterval is how often the server's state is checked.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/remote"
 )
 
 // cli replaces zkCli.sh. Unless it runs on a terminal, it prints zkCli.sh's preamble before a command's result, because

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/persistence/durable"
 )
 

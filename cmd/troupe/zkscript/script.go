@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/cmdutil/daemon"
 )
 
 // The names of the scripts, without ".sh".

@@ -17,10 +17,10 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/importer"
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/container"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/containers/imageconfig"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n"
@@ -223,8 +223,8 @@ func (s *serverScript) status(ctx context.Context) int {
 	mode, warning, err := daemon.ModeForClients(ctx, cfg)
 	if err = cmp.Or(retire.CheckClientPorts(ctx, cfg), err); err != nil {
 		fmt.Fprintln(s.Out, "Error contacting service. It is probably not running.")
-		if s.InImage && container.RootACLPending(cfg.DataDir) {
-			err = errors.Join(err, container.ErrRootACLPending)
+		if s.InImage && imageconfig.RootACLPending(cfg.DataDir) {
+			err = errors.Join(err, imageconfig.ErrRootACLPending)
 		}
 		output.PrintError(s.Errs, err)
 		return 1

@@ -7,7 +7,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 func TestStartWait_OutlastsAMigratedServersWaitForItsPort(t *testing.T) {

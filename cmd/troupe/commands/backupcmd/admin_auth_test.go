@@ -16,8 +16,8 @@ import (
 	"troupe/actors/config"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/client"
 )

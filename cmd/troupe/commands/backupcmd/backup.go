@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/data/backup"
 )
 
 const backupLong = `Back up a running ensemble to a directory or to S3. The backup contains every

@@ -10,9 +10,9 @@ import (
 
 	"troupe/actors/config"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/data/backup"
 )
 
 // A server with a slow disk takes longer to create the session than a client's usual connect timeout.

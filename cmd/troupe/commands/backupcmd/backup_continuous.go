@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 // runContinuously takes a backup at every interval until SIGINT or SIGTERM.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/data/backup"
 )
 
 const backupListLong = `Show the ranges of time that can be restored from a backup, and every gap

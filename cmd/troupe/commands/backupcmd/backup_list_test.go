@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/data/backup"
 )
 
 func TestPrintBackupReport_UsesSingularForOne(t *testing.T) {

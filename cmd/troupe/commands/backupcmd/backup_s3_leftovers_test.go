@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/s3test"
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/data/backup"
 )
 
 // killedUploadIsRemovedAfterItsLease kills a writer between the upload of a snapshot and its publication. Other writers

@@ -25,8 +25,8 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/s3test"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/data/backup"
 	"troupe/wire"
 )
 

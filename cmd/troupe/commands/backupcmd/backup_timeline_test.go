@@ -11,8 +11,8 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/remote"
 )
 
 // A password comes from a file, from the environment, or from a prompt without echo.

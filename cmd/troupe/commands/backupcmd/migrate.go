@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/migrate"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/progress"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/data/subtree"
+	"troupe/cmd/troupe/migration/keepercopy"
 )
 
 const migrateLong = `Copy the whole tree of a ClickHouse Keeper into an empty Troupe ensemble, over
@@ -34,7 +34,7 @@ const migrateExample = `  troupe migrate --from keeper1:9181 --to troupe1:2181 -
 
 // migrateFlags is the command line of troupe migrate.
 type migrateFlags struct {
-	migrate.Options
+	keepercopy.Options
 	from, to, counters []string
 	connection         remote.Flags
 	asJSON             bool
@@ -88,7 +88,7 @@ func (m *migrateFlags) parseCounters() error {
 	return nil
 }
 
-func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r migrate.Result, err error) {
+func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r keepercopy.Result, err error) {
 	id, err := m.connection.Resolve(errs)
 	if err != nil {
 		return r, err
@@ -108,14 +108,14 @@ func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r migrate.Resul
 	}
 	defer keeper.Close()
 	m.Progress = progress.New(errs)
-	return migrate.Run(ctx, keeper, troupe, m.Options)
+	return keepercopy.Run(ctx, keeper, troupe, m.Options)
 }
 
-func (m *migrateFlags) print(out io.Writer, r migrate.Result) error {
+func (m *migrateFlags) print(out io.Writer, r keepercopy.Result) error {
 	if m.asJSON {
 		return output.PrintJSON(out, struct {
 			output.Result
-			Migration migrate.Result `json:"migration"`
+			Migration keepercopy.Result `json:"migration"`
 		}{output.ResultOf(nil), r})
 	}
 	fmt.Fprintf(out, "Keeper has %d znodes with %d bytes of data; %d ephemeral znodes are left out.\n", r.Znodes, r.Bytes, r.Ephemeral)

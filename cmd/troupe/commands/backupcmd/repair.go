@@ -17,11 +17,11 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/repair"
 	rules "troupe/cluster/repair"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/rewrite"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/server/onlinerepair"
 	"troupe/persistence"
 	"troupe/wire/ctxtime"
 )
@@ -68,7 +68,7 @@ func newRepair() *cobra.Command {
 		Annotations: entrypoint.ChangesData.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cfg, err := c.LoadFullOrPartial(); err == nil {
-				if lost := rewrite.FindLostFiles(cmd.Context(), cfg); lost != nil {
+				if lost := onlinerepair.FindLostFiles(cmd.Context(), cfg); lost != nil {
 					if accepted, err := lost.Save(cmd.Context(), cmd.OutOrStdout()); accepted || err != nil {
 						result.Action = "rewritten"
 						return err
@@ -126,7 +126,7 @@ func (r *repairResult) repairData(ctx context.Context, cfg *config.Config, reque
 		return err
 	}
 	if running && status != reason.DiskDamaged.Code() {
-		if accepted, err := rewrite.FromMemory(ctx, cfg, out); accepted || err != nil {
+		if accepted, err := onlinerepair.FromMemory(ctx, cfg, out); accepted || err != nil {
 			r.Action = "rewritten"
 			return err
 		}
@@ -178,11 +178,11 @@ func (r *repairResult) repairClosedFiles(ctx context.Context, cfg *config.Config
 	}
 	switch {
 	case decision.Action == rules.CopyFromPeers:
-		rewrite.RecordRepair(cfg, "emptied, to copy the data from the leader", out)
+		onlinerepair.RecordRepair(cfg, "emptied, to copy the data from the leader", out)
 	case d.Local.Lossless:
-		rewrite.RecordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; no write is lost", d.Local.RecoverableZxid), out)
+		onlinerepair.RecordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; no write is lost", d.Local.RecoverableZxid), out)
 	default:
-		rewrite.RecordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; lost: %s", d.Local.RecoverableZxid, lost), out)
+		onlinerepair.RecordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; lost: %s", d.Local.RecoverableZxid, lost), out)
 	}
 	awaitResume(ctx, cfg)
 	*r = repairResult{Action: "rebuilt", DamagedDir: dir}
@@ -210,7 +210,7 @@ func awaitResume(ctx context.Context, cfg *config.Config) {
 		_, running, err := datadir.LockHolder(cfg.DataDir)
 		return err == nil && running && daemon.Status(cfg.DataDir).Code == reason.DiskDamaged.Code()
 	}
-	for began := time.Now(); stillWaiting() && time.Since(began) < rewrite.ResumeTimeout; {
+	for began := time.Now(); stillWaiting() && time.Since(began) < onlinerepair.ResumeTimeout; {
 		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return
 		}

@@ -13,11 +13,11 @@ import (
 	"troupe/actors/sys/shellword"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/data/backup"
 )
 
 func TestRestore_WarnsACopyAgainstAddingTheStoredMembers(t *testing.T) {

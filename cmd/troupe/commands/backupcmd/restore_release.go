@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/kube"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/containers/kube"
 )
 
 const restoreReleaseLong = `Restore all servers of a Helm release from a backup. Run it on your own machine:

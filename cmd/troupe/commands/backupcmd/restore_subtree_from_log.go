@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/history"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/subtree"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/history"
+	"troupe/cmd/troupe/data/subtree"
 )
 
 // isServerLog reports whether the --from of a subtree restore selects a server's own files rather than a backup.

@@ -13,8 +13,8 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/progress"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/subtree"
 )
 
 // runSaved prints, and with --apply carries out, the plan in the file of --plan.

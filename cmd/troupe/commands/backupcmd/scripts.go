@@ -4,11 +4,11 @@ import (
 	"context"
 	"io"
 
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/pod"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/containers/pod"
+	"troupe/cmd/troupe/data/backup"
 )
 
 // PodTasks gives the Helm chart's tasks the parts of these commands that they share: see pod.Commands.

@@ -6,10 +6,10 @@ import (
 	"io"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/inplace"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/retire"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/migration/inplace"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 // runFinish retires ZooKeeper on this machine, or reverses that.

@@ -12,8 +12,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
+	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/daemon"
 )
 
 // migrated is a stopped standalone server that has imported files in ZooKeeper's format.

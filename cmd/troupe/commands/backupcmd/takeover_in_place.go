@@ -7,10 +7,10 @@ import (
 	"io"
 
 	"troupe/actors/ensemble/apache"
-	"troupe/cmd/troupe/inplace"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/retire"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/migration/inplace"
+	"troupe/cmd/troupe/migration/retire"
 )
 
 // runPrepare prepares this machine. Only a dry run fails because of the other machines.

@@ -11,8 +11,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // errAdmitsUnauthenticated fails the dry run that precedes the move of the clients. It stops no takeover, since the operator

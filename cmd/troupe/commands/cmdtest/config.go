@@ -142,7 +142,7 @@ func FreeBase(t *testing.T) int {
 	return 0
 }
 
-const SampleExport = "../../subtree/testdata/sample.yaml"
+const SampleExport = "../../data/subtree/testdata/sample.yaml"
 
 // SuperDigestOf returns the line of a zoo.cfg that makes super:PASSWORD the super user.
 func SuperDigestOf(user string) string {

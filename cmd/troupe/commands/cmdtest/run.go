@@ -17,7 +17,7 @@ import (
 	"troupe/actors/admin/events"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/data/history"
 )
 
 // Binary returns the path of the troupe binary, which is built once for all tests.

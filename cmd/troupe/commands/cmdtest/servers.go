@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/data/history"
 	"troupe/wire/client"
 )
 

@@ -12,9 +12,9 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/supervise"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"troupe/actors/supervise"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 // renderActors returns the view for a terminal of the given width; 0 means unlimited.

@@ -23,11 +23,11 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/healthcheck"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/healthcheck"
 	"troupe/wire/probe"
 )
 

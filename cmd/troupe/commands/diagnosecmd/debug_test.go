@@ -18,8 +18,8 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/remote"
 )
 
 func gunzip(t *testing.T, data []byte) []byte {

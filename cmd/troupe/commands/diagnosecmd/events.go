@@ -14,8 +14,8 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 const eventsLong = `Print the event history of the ensemble, the oldest event first: elections with

@@ -15,8 +15,8 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/target"
 )
 
 func anonymousGet(t *testing.T, url string) string {

@@ -14,8 +14,8 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/telemetry/logs"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
 

@@ -16,9 +16,9 @@ import (
 	"troupe/actors/admission"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/fair"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
 

@@ -16,8 +16,8 @@ import (
 	"troupe/actors/telemetry/expiries"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/fair"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
 

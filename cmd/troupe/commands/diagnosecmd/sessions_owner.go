@@ -14,9 +14,9 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
 	"troupe/actors/telemetry/expiries"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
 

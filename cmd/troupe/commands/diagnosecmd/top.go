@@ -15,9 +15,9 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
 	"troupe/actors/data/tree/znode"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 const topHelp = `Show the clients and the paths with the most load, across the ensemble, and the

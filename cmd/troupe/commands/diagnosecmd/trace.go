@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/requesttrace"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
-	"troupe/cmd/troupe/tracer"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/tracer"
 )
 
 const traceHelp = `Print the requests of all servers as they are answered, until Ctrl-C or --for. A

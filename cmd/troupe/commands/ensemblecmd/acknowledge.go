@@ -12,10 +12,10 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
 	"troupe/wire/ctxtime"
 )
 

@@ -3,8 +3,8 @@ package ensemblecmd
 import (
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/localensemble"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/server/localensemble"
 )
 
 const crashHelp = `Make an actor panic in a server of the local ensemble, and report what its

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/localensemble"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/server/localensemble"
 	"troupe/wire/peermsg"
 )
 

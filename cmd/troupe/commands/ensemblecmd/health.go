@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/healthcheck"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/healthcheck"
 	"troupe/wire"
 )
 

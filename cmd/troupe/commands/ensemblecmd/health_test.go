@@ -12,10 +12,10 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/healthcheck"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/ensemble/healthcheck"
 )
 
 func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"

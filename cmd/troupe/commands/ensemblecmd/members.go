@@ -15,9 +15,9 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/members"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/members"
 	"troupe/wire"
 )
 

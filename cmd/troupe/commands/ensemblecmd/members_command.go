@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/members"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/members"
 	"troupe/wire"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/disaster"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/data/recovery"
 )
 
 const recoverLong = `Make the server.N lines of a zoo.cfg the membership of a stopped server's data.
@@ -42,7 +42,7 @@ const recoverExample = `  troupe ensemble recover zoo.cfg
 
 func newRecover() *cobra.Command {
 	var c target.ConfigFile
-	var run disaster.Command
+	var run recovery.Command
 	var yes, undo bool
 	cmd := &cobra.Command{
 		Use:         "recover",

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/security/authn"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 const digestLong = `Hash a password for the digest scheme. For the user super, the output is the

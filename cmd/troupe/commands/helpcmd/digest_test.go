@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/remote"
 )
 
 // TestDigest_MatchesApacheHashes: the hashes are those that Apache ZooKeeper's DigestAuthenticationProvider prints.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // newMan returns the hidden command that prints the man page, which the packages contain.

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/license"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/commands/helpcmd/license"
 )
 
 // versionResult is the output of 'troupe version --json'.

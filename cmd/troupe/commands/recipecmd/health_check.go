@@ -20,8 +20,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/sys/subprocess"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/recipecmd/instance"
-	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/wire/ctxtime"
 )

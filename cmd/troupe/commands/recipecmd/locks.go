@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 )
 

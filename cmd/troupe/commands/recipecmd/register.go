@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/wire/recipe"
 )

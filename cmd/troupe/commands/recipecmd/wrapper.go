@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/cmd/troupe/supervisor/job"
 )

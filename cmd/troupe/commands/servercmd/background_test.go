@@ -16,8 +16,8 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/daemon"
 )
 
 // logLine has the fields of a log line that tests look at.

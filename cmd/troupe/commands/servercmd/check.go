@@ -29,15 +29,15 @@ import (
 	"troupe/actors/ensemble/replica"
 	"troupe/cluster/health"
 	"troupe/cluster/origin"
-	"troupe/cmd/troupe/connectivity"
-	"troupe/cmd/troupe/container"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/rewrite"
-	"troupe/cmd/troupe/serverlog"
-	"troupe/cmd/troupe/serviceuser"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/serviceuser"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/containers/imageconfig"
+	"troupe/cmd/troupe/server/connectivity"
+	"troupe/cmd/troupe/server/onlinerepair"
+	"troupe/cmd/troupe/server/serverlog"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 )
@@ -142,7 +142,7 @@ func newCheck() *cobra.Command {
 // check runs all checks, and returns the error with which the server would fail to start, or nil.
 func (r *checkReport) check(ctx context.Context, c *target.ConfigFile, full bool) error {
 	if cfg, err := c.LoadPartial(); err == nil {
-		if lost := rewrite.FindLostFiles(ctx, daemon.InUse(cfg)); lost != nil {
+		if lost := onlinerepair.FindLostFiles(ctx, daemon.InUse(cfg)); lost != nil {
 			r.Damage = lost.Status().Text
 			return output.WithCode(dataDamaged, lost)
 		}
@@ -169,7 +169,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 	if err := checkWritable(cfg, unix.Access); err != nil {
 		return err
 	}
-	r.checkServiceUser(cfg, container.HandoverOf(ctx))
+	r.checkServiceUser(cfg, imageconfig.HandoverOf(ctx))
 	if datadir.RestoreActivationPending(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
@@ -214,7 +214,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 }
 
 // checkServiceUser warns of the files that root can access, but the user who runs the server cannot.
-func (r *checkReport) checkServiceUser(cfg *config.Config, handover *container.Handover) {
+func (r *checkReport) checkServiceUser(cfg *config.Config, handover *imageconfig.Handover) {
 	u := serviceuser.Of(cfg)
 	if u == nil {
 		return

@@ -8,7 +8,7 @@ import (
 	"troupe/actors/admin/events"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/logreplay"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 // admissionRelease is the first release whose admin server admits only the callers that the client port admits.

@@ -9,8 +9,8 @@ import (
 	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/data/backup"
 	"troupe/persistence/metadata"
 )
 

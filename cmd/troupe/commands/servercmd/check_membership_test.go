@@ -132,7 +132,7 @@ func TestCheck_AnnouncesHowStandaloneZooKeeperFilesAreCompared(t *testing.T) {
 		"self-managed": {members: "ensemble.servers=a,b,c", compares: true, exception: true},
 	} {
 		dir := t.TempDir()
-		require.NoError(t, os.CopyFS(filepath.Join(dir, "version-2"), os.DirFS("../../backup/testdata/format1/version-2")))
+		require.NoError(t, os.CopyFS(filepath.Join(dir, "version-2"), os.DirFS("../../data/backup/testdata/format1/version-2")))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "myid"), []byte("1"), 0o600))
 		file := filepath.Join(dir, "zoo.cfg")
 		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ndataDir="+dir+"\n"+c.members), 0o600))

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/ports"
+	"troupe/cmd/troupe/cmdutil/ports"
 )
 
 // listenAddress is an address at which a server listens.

@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/admin/events"
 	"troupe/actors/config"
-	"troupe/cmd/troupe/backup/s3"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/data/backup/s3"
 )
 
 // awsSDKRelease is the first release that reads AWS's profiles as the AWS CLI does.

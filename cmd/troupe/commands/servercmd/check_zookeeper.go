@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/jvm"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/retire"
-	"troupe/cmd/troupe/target"
-	"troupe/cmd/troupe/zkpackage"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/migration/retire"
+	"troupe/cmd/troupe/migration/zkpackage"
+	"troupe/cmd/troupe/migration/zkprocess"
 	"troupe/persistence/zookeeper"
 )
 
@@ -43,19 +43,21 @@ func (r *checkReport) checkLeftovers(cfg *config.Config) {
 }
 
 // zooKeeperOn returns the running ZooKeeper server that has a dataDir.
-func zooKeeperOn(dataDir string) (jvm.Server, bool) {
-	hasDataDir := func(s config.ApacheSetting) bool { return s.Name == "dataDir" && jvm.IsSameFile(s.Value, dataDir) }
-	for _, s := range jvm.Servers() {
+func zooKeeperOn(dataDir string) (zkprocess.Server, bool) {
+	hasDataDir := func(s config.ApacheSetting) bool {
+		return s.Name == "dataDir" && zkprocess.IsSameFile(s.Value, dataDir)
+	}
+	for _, s := range zkprocess.Servers() {
 		lines, err := config.ReadProperties(s.ConfigPath)
 		if err == nil && slices.ContainsFunc(config.ApacheSettings(lines, nil, s.WorkingDir), hasDataDir) {
 			return s, true
 		}
 	}
-	return jvm.Server{}, false
+	return zkprocess.Server{}, false
 }
 
 // checkJVMFlags warns of the settings that ZooKeeper has from its service or start script, and this server would lack.
-func (r *checkReport) checkJVMFlags(c *target.ConfigFile, old jvm.Server) error {
+func (r *checkReport) checkJVMFlags(c *target.ConfigFile, old zkprocess.Server) error {
 	flags, err := old.Flags()
 	if err != nil {
 		return err

@@ -4,7 +4,7 @@ package servercmd
 import (
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/pod"
+	"troupe/cmd/troupe/containers/pod"
 )
 
 // Commands returns the commands, in the order of 'troupe --help'.

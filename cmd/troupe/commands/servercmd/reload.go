@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
 )
 
 const reloadLong = `Make a running server read its configuration again, as SIGHUP does, and report the

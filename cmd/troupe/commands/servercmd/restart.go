@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 const restartLong = `Stop the server of a zoo.cfg if it runs, and start one in the background. The

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/rewrite"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/server/onlinerepair"
 )
 
 // Scripts gives ZooKeeper's scripts the parts of these commands that they share: see zkscript.Commands.
@@ -25,7 +25,7 @@ func (Scripts) Launch(cfg *config.Config, logPath string, wait time.Duration) (d
 }
 
 func (Scripts) Stop(ctx context.Context, cfg *config.Config, errs io.Writer) (pid int, err error) {
-	if err := rewrite.SaveLostFiles(ctx, cfg, errs); err != nil {
+	if err := onlinerepair.SaveLostFiles(ctx, cfg, errs); err != nil {
 		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, defaultStopWait)

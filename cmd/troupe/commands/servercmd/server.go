@@ -6,11 +6,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/faultsocket"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/pod"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/containers/pod"
 	"troupe/cmd/troupe/server"
-	"troupe/cmd/troupe/target"
 )
 
 const serverLong = `Run a server in the foreground until SIGTERM or SIGINT, which stop it cleanly.

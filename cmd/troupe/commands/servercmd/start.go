@@ -15,12 +15,12 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/importer"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/entrypoint"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/serverlog"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/containers/entrypoint"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 const startHelp = `Start a server in the background and wait until it serves clients, or print why

@@ -16,14 +16,14 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/healthcheck"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/retire"
-	"troupe/cmd/troupe/rewrite"
-	"troupe/cmd/troupe/serverlog"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/healthcheck"
+	"troupe/cmd/troupe/migration/retire"
+	"troupe/cmd/troupe/server/onlinerepair"
+	"troupe/cmd/troupe/server/serverlog"
 )
 
 const statusLong = `Print whether the server of a zoo.cfg runs and serves clients, and in which
@@ -117,7 +117,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	case !running:
 		return errNotRunning(cfg)
 	}
-	lost := rewrite.FindLostFiles(ctx, cfg)
+	lost := onlinerepair.FindLostFiles(ctx, cfg)
 	host, port := daemon.ClientAddress(cfg)
 	if port == 0 && lost != nil { // the port is in the server.N line of an id that is gone
 		s.ReasonCode = reason.DiskLost.Code()

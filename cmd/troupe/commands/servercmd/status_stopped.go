@@ -6,10 +6,10 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/serviceuser"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/serviceuser"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 // errNotRunning says why no server runs. A server that cannot reach its dataDir records nothing there, and leaves the files

@@ -10,12 +10,12 @@ import (
 
 	"troupe/actors/sys/shellword"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/healthcheck"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/rewrite"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/ensemble/healthcheck"
+	"troupe/cmd/troupe/server/onlinerepair"
 )
 
 const stopHelp = `Stop the server that uses the data directory of a zoo.cfg, and wait until it has
@@ -108,7 +108,7 @@ func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, o
 	if err != nil {
 		return 0, err
 	}
-	if err := rewrite.SaveLostFiles(ctx, cfg, out); err != nil {
+	if err := onlinerepair.SaveLostFiles(ctx, cfg, out); err != nil {
 		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)

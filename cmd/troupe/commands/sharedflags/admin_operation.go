@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 )
 
 // AdminOperation is a command that asks one server to change something, and waits until that is done.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/backup/s3"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/progress"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/progress"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/backup/s3"
 )
 
 // Store are the flags of every command that reads or writes a backup.

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/logs"
-	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
 const LevelVariable = "TROUPE_LOG_LEVEL"

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/wire"
 )
 

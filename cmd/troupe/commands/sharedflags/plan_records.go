@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence/durable"
 	"troupe/wire"
 )

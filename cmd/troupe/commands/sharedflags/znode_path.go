@@ -3,8 +3,8 @@ package sharedflags
 import (
 	"strings"
 
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/wire"
 )
 

@@ -10,8 +10,8 @@ import (
 	"troupe/bench/chaos/procedure"
 	"troupe/bench/chaos/production"
 	bench "troupe/bench/command"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/supervisor"
 )
 

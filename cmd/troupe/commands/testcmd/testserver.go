@@ -3,8 +3,8 @@ package testcmd
 import (
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/testserver"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/server/testserver"
 )
 
 const testServerLong = `Run one or more servers in memory for a test, until the standard input closes.

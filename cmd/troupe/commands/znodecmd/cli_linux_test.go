@@ -13,8 +13,8 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/remote"
 )
 
 func TestCLI_CreateMakesParentsAndDuSumsSubtreeSizes(t *testing.T) {

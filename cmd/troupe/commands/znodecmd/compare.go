@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/compare"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/data/compare"
 )
 
 const compareLong = `Compare two trees: every znode with its data, its ACL and all fields of its

@@ -14,10 +14,10 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/logreplay"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/subtree"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/cmdutil/progress"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence/durable"
 	"troupe/wire"
 )

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/progress"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/subtree"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/wire"
 )
 

@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/sys/shellword"
-	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/history"
-	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/history"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with

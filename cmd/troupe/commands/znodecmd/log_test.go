@@ -12,7 +12,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/data/history"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 	"troupe/wire"

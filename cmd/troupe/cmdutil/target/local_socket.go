@@ -1,0 +1,124 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/wire/probe"
+)
+
+// findLocalSocket returns the first of the client addresses whose server runs on this machine, with its directories,
+// or nil. It needs no zoo.cfg. It skips a server that has only a TLS port, which the local socket cannot confirm.
+func findLocalSocket(ctx context.Context, id *remote.Identity, addresses []string) (string, *config.Config) {
+	for _, address := range addresses {
+		if cfg := socketConfigAt(ctx, id, address); cfg != nil && !cfg.Secure.Only {
+			return address, cfg
+		}
+	}
+	return "", nil
+}
+
+// socketConfigAt asks a server for its directories with the four-letter word conf. The server at the local socket must
+// confirm the client port, because the address may be a tunnel to another machine whose dataDir also exists here.
+func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *config.Config {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	host, port, _ := net.SplitHostPort(address) // cannot fail: ParseServers has added a port
+	if !isThisMachine(ctx, host) {
+		return nil
+	}
+	conf, err := probe.FourLetterWordTLS(ctx, id.TLS, address, "conf")
+	if err != nil {
+		return nil
+	}
+	values := parseConf(conf)
+	cfg, err := config.LoadPartial("")
+	isItsPort := values["clientPort"] == port || values["secureClientPort"] == port
+	if err != nil || !filepath.IsAbs(values["dataDir"]) || !isItsPort {
+		return nil
+	}
+	// conf reports the subdirectories, as ZooKeeper reports version-2.
+	cfg.DataDir = filepath.Dir(values["dataDir"])
+	cfg.DataLogDir = filepath.Dir(cmp.Or(values["dataLogDir"], values["dataDir"]))
+	cfg.Secure.Only = values["clientPort"] == "-1"
+	if cfg.Secure.Only {
+		values["clientPort"] = "0" // as the admin API reports it
+	}
+	if bound, err := boundClientPort(ctx, &cfg); err != nil || strconv.Itoa(bound) != values["clientPort"] {
+		return nil
+	}
+	return &cfg
+}
+
+// parseConf returns the settings in an answer to the four-letter word conf.
+func parseConf(conf string) map[string]string {
+	values := make(map[string]string)
+	for line := range strings.Lines(conf) {
+		key, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), "=")
+		values[key] = value
+	}
+	return values
+}
+
+// boundClientPort asks the server that runs in cfg's data directory for its client port, over its local socket.
+func boundClientPort(ctx context.Context, cfg *config.Config) (int, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	admin, err := new(remote.Identity).LocalAdminClient(ctx, cfg)
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
+	var its struct {
+		ClientPort int `json:"client_port"`
+	}
+	if err := admin.Command(ctx, http.MethodGet, "configuration", &its); err != nil {
+		return 0, fmt.Errorf("cannot read the configuration of the server in %s: %w", cfg.DataDir, err)
+	}
+	return its.ClientPort, nil
+}
+
+// localEnsembleConfig returns the zoo.cfg of a data directory that 'troupe ensemble' has laid out, or nil.
+func localEnsembleConfig(dataDir string) (*config.Config, string) {
+	dir := filepath.Dir(dataDir)
+	if !strings.HasPrefix(filepath.Base(dir), "server.") || filepath.Base(dataDir) != "data" {
+		return nil, ""
+	}
+	path := filepath.Join(dir, "zoo.cfg")
+	cfg, err := config.LoadPartial(path)
+	if err != nil || cfg.DataDir != dataDir {
+		return nil, ""
+	}
+	return &cfg, path
+}
+
+// ConfigPathOf returns the zoo.cfg of the server that runs in a data directory. It returns "" if there is none, or if the
+// file names another directory when it is read from the current working directory.
+func ConfigPathOf(ctx context.Context, dataDir string) string {
+	for _, s := range daemon.RunningServers() {
+		if s.ConfigPath == "" || !IsSameFile(s.DataDir, dataDir) {
+			continue
+		}
+		if cfg, _, err := LoadAsAnyUser(ctx, s.ConfigPath); err == nil && IsSameFile(cfg.DataDir, dataDir) {
+			return s.ConfigPath
+		}
+	}
+	return ""
+}
+
+// IsSameFile reports whether two paths name the same existing file.
+func IsSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}

@@ -1,0 +1,112 @@
+package imageconfig
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/actors/sys/proc"
+)
+
+func TestRead_FindsTheDataOrRefuses(t *testing.T) {
+	const (
+		bitnami    = "ALLOW_ANONYMOUS_LOGIN=yes ZOO_DATA_LOG_DIR="
+		inData     = " /data/troupe/state /data/troupe/log"
+		apart      = " /data/troupe/state /datalog/troupe/log"
+		apache     = " /data/version-2/snapshot.0 /datalog/version-2/log.1"
+		oldBitnami = " /bitnami/zookeeper/data/version-2/log.1"
+	)
+	for name, c := range map[string]struct {
+		variables        string
+		volumes          volumes
+		data, log        string
+		warning, refusal string
+	}{
+		"no volume":                  {data: "/data", log: "/datalog"},
+		"both volumes":               {volumes: volumes{named: "/data /datalog"}, data: "/data", log: "/datalog"},
+		"only /data":                 {volumes: volumes{named: "/data"}, data: "/data"},
+		"only /datalog":              {volumes: volumes{named: "/datalog"}, data: "/data", log: "/datalog", warning: "the snapshot is in /data"},
+		"/datalog is added later":    {volumes: volumes{inData, "/data /datalog"}, data: "/data"},
+		"an earlier release's log":   {volumes: volumes{apart, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},
+		"ZooKeeper's log":            {volumes: volumes{apache, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},
+		"two logs":                   {volumes: volumes{inData + apart, "/data /datalog"}, refusal: "set ZOO_DATA_LOG_DIR"},
+		"a stray Bitnami variable":   {variables: bitnami, volumes: volumes{apache, "/data /datalog"}, data: "/data", log: "/datalog"},
+		"a stray Bitnami volume":     {volumes: volumes{apache, "/bitnami"}, data: "/data", log: "/datalog", warning: "/bitnami is not used"},
+		"Bitnami without a volume":   {variables: bitnami, data: "/data"},
+		"Bitnami's new volume":       {variables: bitnami, volumes: volumes{named: "/bitnami/zookeeper"}, data: bitnamiData},
+		"a new volume, no setting":   {volumes: volumes{named: "/bitnami/zookeeper"}, data: bitnamiData},
+		"Bitnami's data, no setting": {volumes: volumes{oldBitnami, "/bitnami/zookeeper"}, data: bitnamiData},
+		"Bitnami's data, stray myid": {variables: bitnami, volumes: volumes{oldBitnami + " /data/myid", "/bitnami"}, data: bitnamiData},
+		"an empty volume is added":   {variables: bitnami, volumes: volumes{inData, "/bitnami/zookeeper"}, refusal: "move the data to " + bitnamiData},
+		"a full volume is added":     {variables: bitnami, volumes: volumes{inData + oldBitnami, "/bitnami /data"}, refusal: "set ZOO_DATA_DIR"},
+		"the user has decided": {variables: bitnami + " ZOO_DATA_DIR=/data", volumes: volumes{inData + oldBitnami, "/bitnami /data"},
+			data: "/data"},
+		"an earlier release beside Bitnami's volume": {variables: bitnami, volumes: volumes{apart, "/bitnami /data /datalog"},
+			data: "/data", log: "/datalog", warning: "/bitnami is not used"},
+		"a variable that Bitnami ignores": {variables: bitnami + " ZOO_DATA_DIR=/data", volumes: volumes{oldBitnami, "/bitnami"},
+			refusal: "set ZOO_DATA_DIR=" + bitnamiData},
+		"another image's data": {volumes: volumes{"/var/lib/zookeeper/data/version-2/snapshot.0", "/var/lib/zookeeper/data"},
+			refusal: "set ZOO_DATA_DIR=/var/lib/zookeeper/data"},
+		"the data are where an extra line says": {variables: "ZOO_CFG_EXTRA=dataDir=/var/lib/zookeeper",
+			volumes: volumes{"/var/lib/zookeeper/troupe/state /var/lib/zookeeper/troupe/log", "/var/lib/zookeeper"}, data: "/var/lib/zookeeper"},
+		"an extra line hides data":     {variables: "ZOO_CFG_dataDir=/data/zk", volumes: volumes{inData, "/data"}, refusal: "set dataDir=/data"},
+		"another image's empty volume": {volumes: volumes{named: "/var/lib/zookeeper/data"}, data: "/data", log: "/datalog"},
+	} {
+		s, err := c.volumes.read(strings.Fields(c.variables)...)
+		switch {
+		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
+			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
+		case err != nil:
+		case s.Config.DataDir != c.data || s.Config.DataLogDir != cmp.Or(c.log, c.data):
+			t.Errorf("%s: directories = %q and %q, want %q and %q", name, s.Config.DataDir, s.Config.DataLogDir, c.data, c.log)
+		default:
+			wantWarning(t, s, name, c.warning)
+		}
+	}
+}
+
+// Release 0.6.0 ignores the zoo.cfg that a script writes to $ZOO_CONF_DIR, and keeps its data in /data.
+func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
+	const inData, apart = "/data/troupe/state /data/troupe/log", "/data/troupe/state /datalog/troupe/log"
+	conf := t.TempDir()
+	if err := os.WriteFile(filepath.Join(conf, "zoo.cfg"), []byte("dataDir=/srv/zk\nclientPort=2181\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		volumes          volumes
+		warning, refusal string
+	}{
+		"the log is in /data":    {volumes: volumes{inData, "/srv/zk"}, refusal: "copy them to /srv/zk"},
+		"the log is in /datalog": {volumes: volumes{apart, "/srv/zk"}, refusal: "copy them to /srv/zk"},
+		"no named volume":        {volumes: volumes{apart, ""}, refusal: "mount a named volume at /srv/zk"},
+		"the data were copied":   {volumes: volumes{inData + " /srv/zk/troupe/state", "/srv/zk"}},
+		"a first start":          {volumes: volumes{"/data/myid", "/srv/zk"}},
+		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, warning: "the anonymous volume at /data has data"},
+	} {
+		s, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
+		switch {
+		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
+			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
+		case err == nil:
+			wantWarning(t, s, name, c.warning)
+		}
+	}
+}
+
+func TestMountTable_TellsNamedFromAnonymousVolumes(t *testing.T) {
+	id := strings.Repeat("5f", 32)
+	mounts := newMountTable(proc.ParseMounts(`1 0 0:1 / / rw - overlay overlay rw
+2 1 8:1 /var/lib/docker/volumes/zk-data/_data /data rw - ext4 /dev/sda1 rw
+3 1 8:1 /var/lib/docker/volumes/` + id + `/_data /datalog rw - ext4 /dev/sda1 rw
+4 1 8:1 /var/lib/containerd/io.containerd.grpc.v1.cri/containers/` + id + `/volumes/` + id + ` /logs rw - ext4 /dev/sda1 rw
+5 1 8:17 / /my\040disk rw - xfs /dev/sdb1 rw
+`))
+	for path, want := range map[string]bool{"/data": true, "/data/": true, "/data/a/b": true, "/my disk/zk": true,
+		"/datalog": false, "/logs": false, "/database": false, "/": false, "relative": false} {
+		if got := mounts.isPersistent(path); got != want {
+			t.Errorf("isPersistent(%q) = %t, want %t", path, got, want)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package imageconfig
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"troupe/actors/sys/proc"
+)
+
+// anonymousVolume matches the source directory of a volume that Docker, Podman or containerd has created because the
+// image declares it. Such a volume has a random name, and is discarded with its container.
+var anonymousVolume = regexp.MustCompile(`/volumes/[0-9a-f]{64}$|/[0-9a-f]{64}/_data$`)
+
+// mountTable maps each mount point to whether the user has mounted it.
+type mountTable map[string]bool
+
+// readMounts returns the mounts of this process. Without /proc, there are none.
+func readMounts() (mountTable, error) {
+	mounts, err := proc.Mounts("/proc/self")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return newMountTable(mounts), nil
+}
+
+func newMountTable(mounts []proc.Mount) mountTable {
+	table := mountTable{}
+	for _, m := range mounts {
+		table[m.Point] = !anonymousVolume.MatchString(m.Root)
+	}
+	return table
+}
+
+// find returns the mount point of the volume in which an absolute path lies, or "".
+func (m mountTable) find(path string) string {
+	for ; strings.LastIndexByte(path, '/') >= 0 && path != "/"; path = path[:strings.LastIndexByte(path, '/')] {
+		if _, isMountPoint := m[path]; isMountPoint {
+			return path
+		}
+	}
+	return ""
+}
+
+func (m mountTable) isMounted(path string) bool { return m.find(path) != "" }
+
+// isPersistent reports whether a path lies in a named volume or a bind mount, and so outlives the container.
+func (m mountTable) isPersistent(path string) bool { return m[m.find(path)] }
+
+// points returns the mount points, except the root, /proc and /sys.
+func (m mountTable) points() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(path string) bool {
+		top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+		return top == "" || top == "proc" || top == "sys"
+	})
+}
+
+// isMountPoint reports whether a file itself is mounted. The path may lead through links.
+func (e Environment) isMountPoint(path string) bool {
+	return slices.ContainsFunc(e.MountPoints, func(point string) bool {
+		return filepath.Base(point) == filepath.Base(path) && e.IsSameFile(point, path)
+	})
+}

@@ -1,0 +1,123 @@
+package imageconfig
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"troupe/actors/sys/background"
+	"troupe/cmd/troupe/cmdutil/output"
+)
+
+// The bounds of the search for data in one volume, which may be huge, or hang.
+const (
+	maxSearchDepth   = 6
+	maxSearchedDirs  = 2000
+	maxEntriesPerDir = 1000
+	searchTimeout    = 2 * time.Second
+)
+
+// maxNamedDirs limits the length of the warning.
+const maxNamedDirs = 5
+
+// warnOfOtherData warns if any volume has a server's data while the data directory is empty. A data directory that is
+// discarded with its container gets the warning at every start, because it is empty only at the first.
+func (s *Setup) warnOfOtherData(e Environment) {
+	dataDir, problem, volumes := s.Config.DataDir, "is empty", e.MountPoints
+	if e.hasData(dataDir) {
+		if e.IsPersistent(dataDir) {
+			return
+		}
+		problem = "is not in a named volume"
+		volumes = slices.DeleteFunc(slices.Clone(volumes), func(dir string) bool { return !e.IsPersistent(dir) })
+	}
+	others := slices.DeleteFunc(findData(volumes), func(dir string) bool {
+		isOwnLog := e.IsSameFile(dir, s.Config.DataLogDir) && !e.exists(dir, troupeFiles, "state*")
+		return isOwnLog || e.IsSameFile(dir, dataDir) || slices.Contains(s.reportedDirs, dir)
+	})
+	others = others[:min(len(others), maxNamedDirs)]
+	for i, dir := range others {
+		others[i] = output.EscapeForTerminal(dir)
+	}
+	if len(others) > 0 {
+		s.warn("the data directory %s %s, but there are data in %s, which this server does not use: if they are its data, stop it, and set %s. "+
+			"See Volumes in 'troupe help install'", dataDir, problem, strings.Join(others, ", "), s.dataDirSetting(others[0]))
+	}
+}
+
+// findData returns the data directories in the volumes that answer in time.
+func findData(volumes []string) []string {
+	ctx, cancel := context.WithTimeout(context.Background(), searchTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var found []string
+	var searches sync.WaitGroup
+	for _, volume := range volumes {
+		searches.Go(func() {
+			searchVolume(ctx, volume, volumes, func(dir string) {
+				mu.Lock()
+				defer mu.Unlock()
+				found = append(found, dir)
+			})
+		})
+	}
+	background.NewTask(searches.Wait).Run(searchTimeout)
+	mu.Lock()
+	defer mu.Unlock()
+	return slices.Compact(slices.Sorted(slices.Values(found)))
+}
+
+// searchVolume searches breadth-first. It follows no links, and leaves out backups and the other volumes.
+func searchVolume(ctx context.Context, volume string, volumes []string, found func(dir string)) {
+	queue := []string{volume}
+	for i := 0; i < len(queue) && ctx.Err() == nil; i++ {
+		dir := queue[i]
+		if isBackup(dir) {
+			continue
+		}
+		if isDataDir(dir) {
+			found(dir)
+		}
+		if len(queue) >= maxSearchedDirs || strings.Count(dir[len(volume):], "/") == maxSearchDepth {
+			continue
+		}
+		for _, entry := range firstEntries(dir) {
+			path := filepath.Join(dir, entry.Name())
+			isServersOwn := entry.Name() == troupeFiles && isDataDir(dir) // it may hold quarantined data
+			if entry.IsDir() && !isServersOwn && !slices.Contains(volumes, path) {
+				queue = append(queue, path)
+			}
+		}
+	}
+}
+
+// isDataDir is like Environment.hasData, for a directory whose name is not a pattern.
+func isDataDir(dir string) bool {
+	has := func(subdir, prefix string) bool {
+		return slices.ContainsFunc(firstEntries(filepath.Join(dir, subdir)), func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), prefix) })
+	}
+	return has(troupeFiles, "state") || has(apacheFiles, "snapshot.") || has(apacheFiles, "log.")
+}
+
+// isBackup recognizes a directory of 'troupe backup'. It has snapshots in ZooKeeper's layout, but no server must run on it.
+func isBackup(dir string) bool {
+	has := func(name string) bool { return exists(filepath.Join(dir, name)) }
+	return has("manifest.json") && slices.ContainsFunc([]string{apacheFiles, "timelines"}, has)
+}
+
+// firstEntries returns nothing for a file, and for a directory that this user cannot read.
+func firstEntries(dir string) []fs.DirEntry {
+	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	entries, _ := f.ReadDir(maxEntriesPerDir) // those before an error count
+	return entries
+}

@@ -1,0 +1,91 @@
+package history
+
+import (
+	"time"
+
+	"troupe/cmd/troupe/data/backup"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// Change is a request that changed a znode, or tried to.
+type Change struct {
+	Time      time.Time `json:"time"`
+	Zxid      string    `json:"zxid"`
+	Session   string    `json:"session"`   // "" if the server itself made the request
+	Identity  []string  `json:"identity"`  // scheme:name of each identity of the client
+	Operation string    `json:"operation"` // ZooKeeper's name for the operation
+	Path      string    `json:"path"`
+	Result    string    `json:"result"`    // "ok", ResultUnknown, ResultRolledBack, or ZooKeeper's name of the error
+	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
+	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil
+	// if the znode did not exist, and for requests from before the server's last checkpoint.
+	Old *ZnodeValue `json:"old,omitempty"`
+	New *ZnodeValue `json:"new,omitempty"`
+
+	ephemeral bool
+}
+
+// ResultUnknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
+// it.
+const ResultUnknown = "unknown"
+
+// ResultRolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
+const ResultRolledBack = "rolled back"
+
+// History lists the changes of a path that a WAL or a backup contains.
+type History struct {
+	Path string `json:"path"`
+	// FirstZxid and LastZxid are the zxids of the first and the last request in the log, for any path. They are "" if
+	// the log is empty.
+	FirstZxid string    `json:"from"`
+	LastZxid  string    `json:"to"`
+	Since     time.Time `json:"since"` // the time of the first request in the log
+	// ReachesFirstTxn means that the log reaches back to the ensemble's first request.
+	ReachesFirstTxn bool     `json:"whole"`
+	Changes         []Change `json:"changes"`
+	// Gaps are the parts of the log that a backup does not have.
+	Gaps     []backup.LogGap `json:"gaps,omitempty"`
+	UndoHint *UndoHint       `json:"undo,omitempty"`
+	// ReplayableFrom is the earliest zxid whose znodes a server's own files have completely.
+	ReplayableFrom wire.Zxid `json:"-"`
+	// HasExisted means that the znode exists, or has existed at any time that the log covers.
+	HasExisted bool `json:"-"`
+
+	undoWindow   *undoWindow // nil unless the source is a server's log
+	hasTimeRange bool        // the query has --since or --until
+	values       bool
+}
+
+// Query selects the changes to read.
+type Query struct {
+	Path          string
+	Recursive     bool // also changes of znodes below Path
+	IncludeValues bool // with the data and ACLs before and after each change
+	// Since and Until limit the time; zero for no limit.
+	Since, Until time.Time
+	SnapCount    int // the server's snapCount; 0 if it is unknown
+}
+
+func (q Query) hasTime(t time.Time) bool {
+	return !t.Before(q.Since) && (q.Until.IsZero() || !t.After(q.Until))
+}
+
+func (q Query) hasPath(path string) bool {
+	if path == q.Path {
+		return true
+	}
+	return q.Recursive && (q.Path == "/" || len(path) > len(q.Path) && path[len(q.Path)] == '/' && path[:len(q.Path)] == q.Path)
+}
+
+// changeOf builds a Change from a WAL record.
+func changeOf(r *schema.Record, operation, path, result string) Change {
+	c := Change{Time: time.UnixMilli(r.Time).UTC(), Zxid: r.Zxid.String(), Identity: []string{}, Operation: operation, Path: path, Result: result}
+	if r.Session != 0 {
+		c.Session = r.Session.String()
+	}
+	for _, id := range r.Auth {
+		c.Identity = append(c.Identity, redactedIdentity(id))
+	}
+	return c
+}

@@ -1,0 +1,101 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"troupe/actors"
+	"troupe/actors/ensemble/peerrpc"
+	"troupe/cluster/membership"
+	"troupe/cluster/node"
+	"troupe/wire/probe"
+)
+
+// askTimeout is how long the former members have to answer. It allows for two lost SYNs.
+const askTimeout = 4 * time.Second
+
+// answer is what is known of the server at an address.
+type answer int
+
+const (
+	noLeader     answer = iota // it is down, has no leader, or belongs to another ensemble
+	hasLeader                  // it serves the former ensemble
+	hasSuccessor               // it serves after a recovery or a restore, and the new zoo.cfg does not list it
+	unclear                    // its quorum port is open, but rejects this server
+)
+
+// checkNoLeader returns an error if a server of the former ensemble has a leader. It also asks at the new addresses,
+// since the disk may have missed a change of the membership.
+func (c *Command) checkNoLeader(ctx context.Context, d *disk, clusterID string) error {
+	var servers []membership.Server
+	for _, s := range slices.Concat(d.Members.Servers, d.lastFile.Servers, c.Config.OtherServers()) {
+		if !slices.ContainsFunc(servers, s.SharesAddress) {
+			servers = append(servers, s)
+		}
+	}
+	client, err := actors.NewPeerClient(c.Config)
+	if err != nil {
+		return err
+	}
+	defer client.Resolver().Close()
+	answers := make([]answer, len(servers))
+	var all sync.WaitGroup
+	for i, s := range servers {
+		all.Go(func() { answers[i] = c.ask(ctx, client, s, clusterID) })
+	}
+	all.Wait()
+	if i := slices.Index(answers, hasLeader); i >= 0 {
+		return fmt.Errorf("the former ensemble still has a leader, says server %d at %s. To change its members, use 'troupe ensemble add', "+
+			"'remove' or 'replace'. To move it, stop all its servers first. For a test system, add --copy. "+
+			"If a start script runs this command, remove it there", servers[i].ID, servers[i].QuorumAddress())
+	}
+	if i := slices.Index(answers, hasSuccessor); i >= 0 {
+		return fmt.Errorf("the former server %d at %s serves with a leader, after a recovery or a restore without this disk. "+
+			"To join that ensemble, move this server's data aside. For an independent one, add --copy", servers[i].ID, servers[i].QuorumAddress())
+	}
+	if i := slices.Index(answers, unclear); i >= 0 {
+		fmt.Fprintf(c.Errs, "warning: a process listens at %s, but does not say whether it has a leader: make sure that the former ensemble is stopped\n",
+			servers[i].QuorumAddress())
+	}
+	return ctx.Err()
+}
+
+func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.Server, clusterID string) answer {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	if h, err := client.Health(ctx, s.QuorumAddress()); err == nil && h != nil {
+		if h.Serving && h.ClusterID == clusterID {
+			return hasLeader
+		}
+		members, _ := membership.Parse(h.Membership) // an invalid one lists nobody
+		isJoined := slices.ContainsFunc(c.Config.OtherServers(), func(o membership.Server) bool {
+			return o.SharesAddress(s) || slices.ContainsFunc(members.Servers, o.SharesAddress)
+		})
+		if h.Serving && strings.HasPrefix(h.ClusterID, node.ImportedClusterID) && !isJoined {
+			return hasSuccessor
+		}
+		return noLeader
+	}
+	conn, err := client.Resolver().Dial(ctx, s.FirstQuorumAddress())
+	if err != nil {
+		return noLeader
+	}
+	_ = conn.Close() // nothing was sent
+	// The new zoo.cfg may have another quorum secret, or none. The client port needs none.
+	conn, err = client.Resolver().Dial(ctx, net.JoinHostPort(s.Host, strconv.Itoa(cmp.Or(s.ClientPort, c.Config.ClientPort))))
+	if err != nil {
+		return unclear
+	}
+	text, _ := probe.Exchange(ctx, conn, []byte("srvr"), 64<<10) // without an answer, it stays unclear
+	if strings.Contains(string(text), "\nMode: leader\n") {
+		return hasLeader
+	}
+	return unclear
+}

@@ -1,0 +1,174 @@
+package retire
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/ports"
+	"troupe/cmd/troupe/migration/inplace"
+	"troupe/cmd/troupe/migration/zkprocess"
+)
+
+// plan has what Finish will do.
+type plan struct {
+	config    *config.Config
+	prepared  inplace.Predecessor // zero unless the migration was live, on the same machines
+	record    record
+	units     []unit
+	dirs      []string           // all that get disabled
+	processes []zkprocess.Server // those that the units run
+}
+
+// newPlan finds the ZooKeeper that a server has replaced, and changes nothing. It includes what an earlier run has recorded.
+func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
+	p = &plan{config: c}
+	if p.record, err = loadRecord(c.File); err != nil {
+		return nil, err
+	}
+	if p.prepared, err = inplace.PredecessorOf(c.File); err != nil {
+		return nil, err
+	}
+	known := slices.Clone(p.record.Units)
+	if p.prepared.Unit != "" {
+		known = append(known, p.prepared.Unit+".service")
+	}
+	units, err := listUnits(ctx, known)
+	if err != nil {
+		return nil, err
+	}
+	troupe, _, err := daemon.LockHolderIgnoringKilled(c.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	units = slices.DeleteFunc(units, func(u unit) bool { return u.holds(troupe) }) // the operator may have reused ZooKeeper's unit
+	p.dirs = p.record.oldDirs(c)
+	running := zkprocess.Servers()
+	if err := p.addRunning(running, units); err != nil {
+		return nil, err
+	}
+	for _, u := range units {
+		if !slices.ContainsFunc(running, func(s zkprocess.Server) bool { return u.holds(s.PID) }) {
+			p.addStopped(u, slices.Contains(known, u.name()))
+		}
+	}
+	if err := p.addPrepared(ctx); err != nil {
+		return nil, err
+	}
+	if err := p.checkUnits(units); err != nil {
+		return nil, err
+	}
+	return p, p.completeRecord()
+}
+
+// addRunning adds the ZooKeeper processes that the server has replaced. Finish ends no process itself, because whatever has
+// started it may start it again.
+func (p *plan) addRunning(running []zkprocess.Server, units []unit) error {
+	for _, s := range running {
+		in, _ := readInstallation(s.ConfigPath, s.WorkingDir) // without its settings, only its path can match
+		isRecorded := slices.ContainsFunc(in.dirs, func(dir string) bool { return hasDir(p.record.Dirs, dir) })
+		i := slices.IndexFunc(units, func(u unit) bool {
+			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper() != "")
+		})
+		// After a migration with a copy of its data, a unit may keep restarting a ZooKeeper that finds its port taken.
+		awaitsPort := i >= 0 && in.competesWith(p.config) &&
+			!slices.ContainsFunc(in.clientPorts, func(b config.Binding) bool { return ports.IsListening(s.PID, b.Port) })
+		if !isRecorded && !awaitsPort && !in.isReplacedBy(p.config, p.prepared.Config) {
+			continue
+		}
+		switch {
+		case i >= 0:
+			p.processes = append(p.processes, s)
+			p.units = append(p.units, units[i])
+		case slices.ContainsFunc(zkprocess.Servers(), func(now zkprocess.Server) bool { return now.PID == s.PID }): // it may just have exited
+			return fmt.Errorf("ZooKeeper runs as process %d, and has no systemd unit of its own: %s", s.PID, stopByHand)
+		}
+		p.addDirs(in)
+	}
+	return nil
+}
+
+const stopByHand = "stop ZooKeeper, make sure that nothing starts it again, and repeat this command"
+
+// addStopped adds a unit that runs no ZooKeeper now, if it is known or would start the one that the server has replaced.
+func (p *plan) addStopped(u unit, isKnown bool) {
+	path := u.zooKeeperConfig()
+	if u.name() == packagedUnit && isMasked(packagedUnit) { // systemd shows no command of a masked unit
+		path = packagedConfig
+	}
+	in, err := readInstallation(path, u["WorkingDirectory"])
+	switch {
+	case err == nil && (in.isReplacedBy(p.config, p.prepared.Config) || in.competesWith(p.config)):
+		p.units = append(p.units, u)
+		p.addDirs(in)
+	case isKnown:
+		p.units = append(p.units, u)
+	}
+}
+
+func (p *plan) addDirs(in installation) {
+	p.dirs = withDirs(p.dirs, in.absoluteDirs()...)
+}
+
+// addPrepared adds the directories of the ZooKeeper that the machine was prepared from.
+func (p *plan) addPrepared(ctx context.Context) error {
+	if p.prepared.Config == "" || len(p.processes) > 0 {
+		return nil
+	}
+	if old := p.prepared.Preparation; identify(ctx, p.config, old.ClosedAddress(), old.ClosedIsTLS) == servingZooKeeper {
+		return fmt.Errorf("ZooKeeper answers at %s, but its process is not visible: %s", old.ClosedAddress(), stopByHand)
+	}
+	in, err := readInstallation(p.prepared.Config, "")
+	switch {
+	case errors.Is(err, fs.ErrNotExist): // ZooKeeper has been uninstalled
+	case err != nil:
+		return err
+	case len(p.dirs) == 0 && slices.ContainsFunc(in.dirs, func(dir string) bool { return !filepath.IsAbs(dir) }):
+		return fmt.Errorf("cannot find ZooKeeper's data, because %s has a relative dataDir or dataLogDir: make it absolute", in.configPath)
+	}
+	p.addDirs(in)
+	return nil
+}
+
+// checkUnits returns an error if masking a unit would fail, or would take another service down.
+func (p *plan) checkUnits(all []unit) error {
+	for _, u := range p.units {
+		others := slices.DeleteFunc(u.dependents(all), func(name string) bool {
+			return slices.ContainsFunc(p.units, func(u unit) bool { return u.name() == name })
+		})
+		switch {
+		case os.Geteuid() != 0:
+			return fmt.Errorf("only root can mask %s: run this command as root", u.name())
+		case len(others) > 0 && !isMasked(u.name()):
+			return fmt.Errorf("systemd would stop %s together with ZooKeeper, or could not start it again: first remove %s from that unit, "+
+				"with 'systemctl edit --full %s'", strings.Join(others, " and "), u.name(), others[0])
+		}
+	}
+	return nil
+}
+
+func (p *plan) completeRecord() error {
+	r, c := &p.record, p.config
+	for _, u := range p.units {
+		if !isMasked(u.name()) && !slices.Contains(r.Units, u.name()) {
+			r.Units = append(r.Units, u.name())
+		}
+	}
+	r.Dirs = slices.DeleteFunc(slices.Clone(p.dirs), func(dir string) bool { return hasDir(ownDirs(c), dir) })
+	if c.File == "" {
+		return nil
+	}
+	content, err := os.ReadFile(c.File)
+	if follow, found := findFollow(string(content)); found {
+		r.Follow = follow.Value
+		r.FollowLine = follow.Line
+	}
+	return err
+}
