@@ -1,23 +1,21 @@
 package actors
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"troupe/actors/telemetry/version"
 )
 
-// commandLayer returns the layer of a package below cmd/troupe. A package may import its own layer, and lower ones.
+// commandLayers lists the directories of cmd/troupe, lowest first, as its doc.go does in reverse. A package belongs to the
+// first entry that contains it, and may import its own layer and lower ones.
+var commandLayers = []string{"cmdutil/output", "cmdutil/progress", "cmdutil", "manual", "supervisor", "cli", "data",
+	"containers/imageconfig", "migration", "zkscript", "containers", "ensemble", "server", "commands"}
+
+// commandLayer returns the layer of a package below cmd/troupe, or -1.
 func commandLayer(dir string) int {
-	switch top, _, _ := strings.Cut(dir, "/"); top {
-	case "output", "progress":
-		return 0
-	case "target", "remote", "daemon", "ports": // the target, and how it reaches a server
-		return 1
-	case "commands":
-		return 3
-	}
-	return 2 // the packages that do the work
+	return slices.IndexFunc(commandLayers, func(layer string) bool { return strings.HasPrefix(dir+"/", layer+"/") })
 }
 
 func TestArch_CommandsImportOnlyLowerLayers(t *testing.T) {
@@ -27,6 +25,9 @@ func TestArch_CommandsImportOnlyLowerLayers(t *testing.T) {
 		from, isBelow := strings.CutPrefix(p.ImportPath, prefix)
 		if !isBelow {
 			return
+		}
+		if commandLayer(from) < 0 {
+			t.Errorf("%s is in none of the groups that cmd/troupe/doc.go lists", from)
 		}
 		if isGroup(from) {
 			groups++
