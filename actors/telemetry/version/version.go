@@ -13,7 +13,7 @@ import (
 
 const (
 	// Number is the version of this program.
-	Number = "0.12.0"
+	Number = "0.13.0"
 	// ZooKeeperVersion is the version of Apache ZooKeeper that Troupe is compatible with. Clients read it to decide
 	// which features they use.
 	ZooKeeperVersion = "3.9.6"

@@ -13,7 +13,7 @@ import (
 
 // releasesInTheGate are the last release, and the last one with an earlier cluster version, which is the only way to
 // test that an upgrade is finalized.
-var releasesInTheGate = []string{"b3857ac8", "bbcf546b"}
+var releasesInTheGate = []string{"37ed9516", "bbcf546b"}
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
 // shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Other releases than releasesInTheGate need

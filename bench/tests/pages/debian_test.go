@@ -67,7 +67,7 @@ mv "$1.new" "$1"`
 })
 
 // previousCommit is the last release.
-const previousCommit = "b3857ac8"
+const previousCommit = "37ed9516"
 
 // currentPackage returns the path of the working tree's Debian package.
 func currentPackage(t *testing.T) string { return packageOf(t, ".", servertest.TroupeBinary(t)) }

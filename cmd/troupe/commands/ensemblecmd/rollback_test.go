@@ -17,11 +17,11 @@ import (
 
 const (
 	// latestRelease has the current cluster version, so an upgrade from it can always be rolled back.
-	latestRelease = "b3857ac8"
+	latestRelease = "37ed9516"
 )
 
 // releasesOfThisClusterVersion lists the commits of all releases that have the current cluster version.
-var releasesOfThisClusterVersion = []string{"9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3", "e2cc94fe", "71cd47cb", "97078df3", latestRelease}
+var releasesOfThisClusterVersion = []string{"9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3", "e2cc94fe", "71cd47cb", "97078df3", "b3857ac8", latestRelease}
 
 const holdVersion = "upgrade.autoFinalize=false"
 
