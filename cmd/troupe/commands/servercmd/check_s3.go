@@ -45,6 +45,9 @@ func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
 	path := filepath.Join(filepath.Dir(configPath), backupEnvFile)
 	service, err := readBackupEnvironment(path)
 	switch {
+	case err == nil && service["BACKUP_TO"] == "":
+		output.Warnf(r.errs, "%s gives the backup service no destination, so it cannot run: add a line BACKUP_TO=DIRECTORY or "+
+			"BACKUP_TO=s3://BUCKET/PREFIX. systemd ignores a line that begins with 'export'", path)
 	case err == nil && s3.IsURL(service["BACKUP_TO"]):
 		announce("the settings of "+path, func(name string) string { return service[name] }, s3.Options{
 			AllowHTTP:             hasFlag(service["BACKUP_OPTIONS"], "--s3-allow-http"),

@@ -46,6 +46,9 @@ func TestCheckS3_ReadsTheSettingsOfTheBackupService(t *testing.T) {
 		"an endpoint without TLS":   {variables: toS3 + keys + "AWS_ENDPOINT_URL=http://store.invalid\n", want: "--s3-allow-http"},
 		"an ignored setting":        {variables: toS3 + keys + "AWS_PROFILE=lost\nAWS_ENDPOINT_URL=https://store.invalid\n", want: "[services gone]"},
 		"a backup to a directory":   {variables: "BACKUP_TO=/var/backups\n" + remote},
+		"export before every line":  {variables: "export " + toS3 + "export AWS_PROFILE=role\n", want: "no destination"},
+		"the unedited template":     {variables: "BACKUP_TO=\nBACKUP_OPTIONS=--every 20s\n", want: "no destination"},
+		"a commented destination":   {variables: "#" + toS3, want: "no destination"},
 		"a role before an upgrade":  {variables: toS3 + "AWS_PROFILE=role\n", isUpgrade: true, want: "is now assumed"},
 		"a role on a new server":    {variables: toS3 + "AWS_PROFILE=role\n"},
 	} {
