@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/adminapi"
@@ -148,8 +150,9 @@ func (p treePage) checkWriteDuringDeletion() {
 		}
 	})
 	p.press("Enter")
-	p.awaitText("#subtree-outdated", "since the preview that counted 20,001. Check")
+	p.awaitText("#subtree-outdated", "since the preview that counted 20,001.")
 	left := p.descendants("/busy")
+	p.awaitText("#subtree-outdated", "already deleted: "+humanize.Comma(int64(children-left))+". Check")
 	p.awaitCount("To be deleted", left+1)
 	p.awaitCount("Deleted before the subtree changed", children-left)
 	p.picture("subtree-interrupted")

@@ -181,7 +181,8 @@ class SubtreeDialog {
 
   outdatedText() {
     if (this.outdatedCount === undefined || this.step === 'ended') return '';
-    return [say('subtree changed', number(this.outdatedCount)), ...(this.changedEarlier ? [] : [say(`subtree spared ${this.edit.do}`)]), say('confirmAgain')].join(' ');
+    const doneSoFar = this.changedEarlier ? say(`subtree begun ${this.edit.do}`, number(this.changedEarlier)) : say(`subtree spared ${this.edit.do}`);
+    return [say('subtree changed', number(this.outdatedCount)), doneSoFar, say('confirmAgain')].join(' ');
   }
 
   stateText() {
