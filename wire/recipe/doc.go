@@ -12,8 +12,9 @@
 // # TLS and authentication
 //
 // The ensemble of "troupe help production" requires a client certificate and a SASL password. This function connects to
-// it, given "zk1:2281,zk2:2281,zk3:2281" and a directory with three files from that page. The ACL, from the package
-// troupe/wire, keeps other users away from the znodes that the client creates.
+// it, given "zk1:2281,zk2:2281,zk3:2281/app" and a directory with three files from that page. The chroot is needed
+// because the user app may create znodes only below /app. The ACL, from the package troupe/wire, keeps other users away
+// from the znodes that the client creates.
 //
 //	func connectSecurely(ctx context.Context, servers, dir string) (*recipe.Client, error) {
 //		ca, err := os.ReadFile(filepath.Join(dir, "ca.pem"))

@@ -47,7 +47,7 @@ func ExampleWithSASL() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 
-	client, err := connectSecurely(ctx, servers, dir)
+	client, err := connectSecurely(ctx, servers+"/app", dir) // the user may create nothing outside its chroot
 	check(err)
 	defer client.Close(ctx)
 	lock, err := client.Lock(ctx, "/locks/backup")

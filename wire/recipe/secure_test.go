@@ -1,6 +1,7 @@
 package recipe_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"troupe/actors"
 	"troupe/actors/actortest/require"
@@ -16,6 +18,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
+	"troupe/wire"
 	"troupe/wire/client"
 )
 
@@ -25,7 +28,7 @@ type fatalT struct{ testing.TB }
 func (fatalT) Helper()           {}
 func (fatalT) Fatal(args ...any) { log.Fatal(args...) }
 
-// startSecureServer starts a server with the client settings of the production guide. The directory has the guide's files.
+// startSecureServer starts a server with the client settings and the ACLs of the production guide. The directory has the guide's files.
 func startSecureServer() (address, dir string, stop func()) {
 	dir, err := os.MkdirTemp("", "recipe")
 	check(err)
@@ -52,11 +55,26 @@ sessionRequireClientSASLAuth=true`, dir, ports[0])})
 	check(err)
 	server, err := actors.Start(&cfg, actors.Options{})
 	check(err)
+	restrictRoot(server.SecureAddr().String(), dir)
 	return server.SecureAddr().String(), dir, func() {
 		server.Stop()
 		servers.ReleasePorts(ports...)
 		check(os.RemoveAll(dir))
 	}
+}
+
+// restrictRoot leaves the user app only its own top-level znode.
+func restrictRoot(address, dir string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	c, err := connectSecurely(ctx, address, dir)
+	check(err)
+	conn, err := c.Conn(ctx)
+	check(err)
+	_, err = conn.Create(ctx, "/app", nil, []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: "app"}}}, wire.ModePersistent)
+	check(err)
+	_, err = conn.SetACL(ctx, "/", []wire.ACL{{Perms: wire.PermRead, ID: wire.ID{Scheme: "world", ID: "anyone"}}}, client.AnyVersion)
+	check(errors.Join(err, c.Close(ctx)))
 }
 
 func TestWithSASL_ConnectFailsForAWrongPassword(t *testing.T) {

@@ -32,7 +32,7 @@ func TestCommands_WorkWithTLSAuthenticationAndChroot(t *testing.T) {
 	as("alice", "lock", append([]string{"--acl", "auth::cdrwa", lockPath}, holdUntilEOF...)...).line("token")
 	as("alice", "locks", lockPath).expectExit(0, "holding")
 	as("alice", "lock", "--no-wait", lockPath, "--", "true").expectExit(124, "is held")
-	as("bob", "lock", lockPath, "--", "true").expectExit(125, "an ACL forbids this")
+	as("bob", "lock", lockPath, "--", "true").expectExit(125, "an ACL forbids this to your user; check the path, and whether --server needs a chroot")
 	as("bob", "locks", "/").expectExit(0, "skipping /locks/job")
 	as("bob", "lock", "--acl", "auth::cdrwa", "/locks/other", "--", "true").expectExit(0, "")
 	observe(t, server.Addr).create("/app/open", "")

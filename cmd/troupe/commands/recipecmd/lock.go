@@ -110,7 +110,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 	l.stopWatchingSignals()
 	switch {
 	case err != nil:
-		return wrapperFailure(err)
+		return l.failure(err)
 	case result.DeadlinePassed && lost == nil:
 		lost = fmt.Errorf("%w: this process was paused, and has not renewed it in time", recipe.ErrLost)
 		fallthrough

@@ -59,7 +59,7 @@ func newLocks() *cobra.Command {
 			rows, err := listContenders(cmd, &flags, root)
 			switch {
 			case err != nil:
-				return explainRefusal(err)
+				return flags.explainRefusal(err)
 			case asJSON:
 				return output.PrintJSON(cmd.OutOrStdout(), struct {
 					output.Result

@@ -159,7 +159,7 @@ func (m *mirrorCommand) run(cmd *cobra.Command, args []string) error {
 	if ctx.Err() != nil && !m.once {
 		return nil // a signal is the usual way to end this command
 	}
-	return explainRefusal(err)
+	return m.explainRefusal(err)
 }
 
 // keepCurrent keeps the file current until ctx ends. A failure at the start is its error, because it probably needs a

@@ -72,7 +72,7 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 	if !cmd.Flags().Changed("data") {
 		r.data, err = os.Hostname()
 		if err != nil {
-			return wrapperFailure(err)
+			return r.failure(err)
 		}
 	}
 	if err := r.prepare(cmd, args); err != nil {
@@ -112,7 +112,7 @@ func (r *registerCommand) runInstance(cmd *cobra.Command, client *recipe.Client,
 	}
 	notes := supervisor.StartNotes(cmd.CommandPath())
 	defer notes.Flush()
-	entry := &registryEntry{client: client, path: r.path, data: []byte(r.data),
+	entry := &registryEntry{client: client, path: r.path, data: []byte(r.data), explain: r.explainRefusal,
 		notef: func(format string, args ...any) {
 			notes.Printf("%s", output.EscapeForTerminal(fmt.Sprintf(format, args...)))
 		}}

@@ -12,10 +12,11 @@ import (
 // registryEntry creates and removes an instance's entry in the background, in the order of the calls, so that an outage
 // delays no signal. Its methods are for one goroutine.
 type registryEntry struct {
-	client *recipe.Client
-	path   string
-	data   []byte
-	notef  func(format string, args ...any)
+	client  *recipe.Client
+	path    string
+	data    []byte
+	notef   func(format string, args ...any)
+	explain func(refusal error) error
 
 	latest *listing
 	next   chan *listing // holds the listing that waits for the removal of the one before it
@@ -81,7 +82,7 @@ func (e *registryEntry) keep(l *listing) error {
 	<-l.wanted.Done()
 	err := l.registration.Deregister(context.Background())
 	if err != nil && !errors.Is(err, recipe.ErrClosed) {
-		e.notef("cannot remove the entry %s: %v", l.registration.Path(), explainRefusal(err))
+		e.notef("cannot remove the entry %s: %v", l.registration.Path(), e.explain(err))
 	}
 	return err
 }
@@ -97,7 +98,7 @@ func (e *registryEntry) create(l *listing) bool {
 			return true
 		}
 		if !refused && l.wanted.Err() == nil {
-			e.notef("the instance is not registered: %v; retrying", explainRefusal(err))
+			e.notef("the instance is not registered: %v; retrying", e.explain(err))
 		}
 		select {
 		case <-l.wanted.Done():

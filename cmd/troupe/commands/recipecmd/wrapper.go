@@ -84,7 +84,7 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 		AnnounceWait: term.IsTerminal(syscall.Stderr),
 	}}
 	if err := w.resolve(cmd); err != nil {
-		return wrapperFailure(err)
+		return w.failure(err)
 	}
 	w.signals = make(chan os.Signal, 64)
 	stopSignals := supervisor.CatchableSignals(supervisor.StopSignals...)
@@ -118,15 +118,15 @@ func cannotStart(name string, cause error) error {
 	return &output.ExitError{Status: status, Err: fmt.Errorf("cannot run %q: %w", name, cause)}
 }
 
-// wrapperFailure gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
-func wrapperFailure(err error) error {
+// failure gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
+func (w *wrapper) failure(err error) error {
 	if exit, ok := errors.AsType[*output.ExitError](err); ok {
 		return exit
 	}
 	if output.CodeOf(err) == output.Usage {
 		return err
 	}
-	return &output.ExitError{Status: statusFailed, Err: explainRefusal(err)}
+	return &output.ExitError{Status: statusFailed, Err: w.explainRefusal(err)}
 }
 
 // interruptible calls wait with a context that a signal cancels. After a signal it returns an output.ExitError, even if wait
@@ -187,7 +187,7 @@ func (w *wrapper) exitAfter(err error) error {
 	if exit, ok := errors.AsType[*output.ExitError](err); ok && exit.Err == nil {
 		w.dieIfInterrupted()
 	}
-	return wrapperFailure(err)
+	return w.failure(err)
 }
 
 // dieIfInterrupted ends this process by SIGINT if its caller has got that signal too. A shell leaves a loop or a script only
