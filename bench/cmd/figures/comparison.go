@@ -95,14 +95,6 @@ func (c rateComparison) cell() string {
 	return text
 }
 
-// headline is the ratio in the README.
-func (c rateComparison) headline() string {
-	if c.outcome() == tie {
-		return string(tie)
-	}
-	return c.outcome().label(fmt.Sprintf("%.1f times", c.ratio.Median))
-}
-
 // costs holds a metric of which less is better, by target.
 type costs map[string]report.Spread
 
@@ -111,7 +103,6 @@ type costComparison struct {
 	ours, theirs string
 	against      string // ZooKeeper's transport, or "" if it was not measured
 	outcome      outcome
-	overlap      []report.Spread // both spreads, if only their overlap makes the outcome a tie
 }
 
 func (c costs) compare(clientTLS bool) costComparison {
@@ -128,11 +119,8 @@ func (c costs) compare(clientTLS bool) costComparison {
 	found.theirs = report.FormatNumber(theirs.Median)
 	found.against = transport(best, clientTLS)
 	switch {
-	case isClose(ours.Median / theirs.Median):
+	case isClose(ours.Median / theirs.Median), ours.Overlaps(theirs):
 		found.outcome = tie
-	case ours.Overlaps(theirs):
-		found.outcome = tie
-		found.overlap = []report.Spread{ours, theirs}
 	case ours.Median > theirs.Median:
 		found.outcome = loss
 	default:

@@ -12,13 +12,13 @@ func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T)
 		troupe, nio, netty rates
 		tls                bool
 	}{
-		"600 / 300: 2.00; 2.0 times; Netty":               {troupe: rates{600}, nio: rates{100}, netty: rates{300}},
-		"600 / 800: 0.75, a loss; 0.8 times, a loss; NIO": {troupe: rates{600}, nio: rates{800}, netty: rates{300}},
-		"600 / 200: 3.00; 3.0 times; Netty":               {troupe: rates{600}, nio: rates{200}, tls: true},
-		"630 / 600: 1.05, a tie; a tie; NIO":              {troupe: rates{630}, nio: rates{600}},
+		"600 / 300: 2.00; Netty":       {troupe: rates{600}, nio: rates{100}, netty: rates{300}},
+		"600 / 800: 0.75, a loss; NIO": {troupe: rates{600}, nio: rates{800}, netty: rates{300}},
+		"600 / 200: 3.00; Netty":       {troupe: rates{600}, nio: rates{200}, tls: true},
+		"630 / 600: 1.05, a tie; NIO":  {troupe: rates{630}, nio: rates{600}},
 		// The median of the rounds' ratios is 0.90.
-		"800 / 500: 1.60 (0.50 to 1.60), a tie; a tie; NIO": {troupe: rates{200, 800, 900}, nio: rates{400, 500, 1000}},
-		"600 / 300: 2.00 (2.00 to 2.00); 2.0 times; NIO":    {troupe: rates{600, 600, 100, 600, 600}, nio: rates{300, 300, 300, 300, 300}},
+		"800 / 500: 1.60 (0.50 to 1.60), a tie; NIO": {troupe: rates{200, 800, 900}, nio: rates{400, 500, 1000}},
+		"600 / 300: 2.00 (2.00 to 2.00); NIO":        {troupe: rates{600, 600, 100, 600, 600}, nio: rates{300, 300, 300, 300, 300}},
 	} {
 		var row load.WorkloadResults
 		for name, all := range map[string]rates{load.Troupe: c.troupe, load.Apache: c.nio, load.ApacheNetty: c.netty} {
@@ -31,7 +31,7 @@ func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T)
 			}
 		}
 		found := compareRates(row, load.Settings{TLS: c.tls})
-		if got := pair(found.targets, rate) + ": " + found.cell() + "; " + found.headline() + "; " + found.against; got != want {
+		if got := pair(found.targets, rate) + ": " + found.cell() + "; " + found.against; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"troupe/bench/failover"
-	"troupe/bench/load"
 	"troupe/bench/report"
 )
 
@@ -38,57 +35,19 @@ func writeFailover(b *report.Document, r *failover.Report) {
 	b.Paragraph(describeSource(r.Header, runs(r.Settings.Rounds)))
 }
 
+// summarizeFailover writes the README's rows for a leader that is killed.
 func summarizeFailover(b *report.Document, r *failover.Report) {
 	for _, row := range r.Rows {
 		if row.Fault != failover.KillLeader {
 			continue
 		}
-		c := make(costs)
+		disconnected, outages := make(costs), make(costs)
 		for _, t := range row.Targets {
-			c[t.Target] = outage(&t)
+			others := t.Disturbance().OtherServers
+			disconnected[t.Target] = once(100 * float64(others.Disconnected) / float64(max(others.Sessions, 1)))
+			outages[t.Target] = outage(&t)
 		}
-		summarizeCost(b, "write outage when the leader is killed, ms", c.compare(false))
+		summarizeCost(b, "the leader is killed: other servers' clients that are disconnected, %", disconnected.compare(false))
+		summarizeCost(b, "the leader is killed: time without writes, ms", outages.compare(false))
 	}
-}
-
-// summarizeDisturbance writes the README's table of what the clients notice.
-func summarizeDisturbance(b *report.Document, r *failover.Report) {
-	if !countsSessions(r) {
-		return
-	}
-	labels := map[failover.Fault]string{
-		failover.KillLeader:     "the leader is killed",
-		failover.ShortPause:     fmt.Sprintf("the leader pauses for %v s", r.Settings.InterruptionSeconds),
-		failover.ShortPartition: fmt.Sprintf("the servers are partitioned for %v s", r.Settings.InterruptionSeconds),
-	}
-	b.Header(fmt.Sprintf("%d writing clients in %s, Troupe / ZooKeeper", r.Settings.Sessions, runs(r.Settings.Rounds)),
-		"leader's clients disconnected", "other clients disconnected", "failed requests")
-	for _, row := range r.Rows {
-		if labels[row.Fault] == "" {
-			continue
-		}
-		both := troupeAndLessDisturbedZooKeeper(row)
-		b.Row(labels[row.Fault],
-			joinPair(both, func(d *failover.Disturbance) string { return d.FaultyServer.String() }),
-			joinPair(both, func(d *failover.Disturbance) string { return d.OtherServers.String() }),
-			joinPair(both, func(d *failover.Disturbance) string { return fmt.Sprint(d.IndeterminateWrites + d.FailedWrites) }))
-	}
-	b.EmptyLine()
-}
-
-func troupeAndLessDisturbedZooKeeper(row failover.FaultResults) (both []failover.Disturbance) {
-	var zooKeepers []failover.Disturbance
-	for _, t := range row.Targets {
-		if t.Target == load.Troupe {
-			both = append(both, t.Disturbance())
-		} else {
-			zooKeepers = append(zooKeepers, t.Disturbance())
-		}
-	}
-	if len(zooKeepers) == 0 {
-		return both
-	}
-	return append(both, slices.MinFunc(zooKeepers, func(a, b failover.Disturbance) int {
-		return cmp.Compare(a.FaultyServer.Disconnected+a.OtherServers.Disconnected, b.FaultyServer.Disconnected+b.OtherServers.Disconnected)
-	}))
 }

@@ -17,14 +17,15 @@ func TestFailoverTables_AddUpTheRunsAndTakeTheLessDisturbedZooKeeper(t *testing.
 		return failover.TargetSamples{Target: target, Samples: []failover.Sample{s, s}}
 	}
 	r := &failover.Report{Settings: failover.Settings{Rounds: 2, Sessions: 20, InterruptionSeconds: 3}, Rows: []failover.FaultResults{
-		{Fault: failover.ShortPause, Targets: []failover.TargetSamples{twoRuns(load.Troupe, 4), twoRuns(load.Apache, 3), twoRuns(load.ApacheNetty, 2)}},
+		{Fault: failover.KillLeader, Targets: []failover.TargetSamples{twoRuns(load.Troupe, 4), twoRuns(load.Apache, 3), twoRuns(load.ApacheNetty, 2)}},
 	}}
 	var b report.Document
 	writeFailover(&b, r)
-	summarizeDisturbance(&b, r)
+	b.Header("", "Troupe", "ZooKeeper")
+	summarizeFailover(&b, r)
 	for _, want := range []string{
-		"| short-pause | Troupe | 100 (100 to 100) | 2 of 14 | 2 | 8 of 26 | 8 |",
-		"| the leader pauses for 3 s | 2 of 14 / 2 of 14 | 8 of 26 / 4 of 26 | 10 / 6 |",
+		"| kill-leader | Troupe | 100 (100 to 100) | 2 of 14 | 2 | 8 of 26 | 8 |",
+		"are disconnected, % | 30.8, a loss | 15.4 |",
 	} {
 		if !strings.Contains(b.Markdown(), want) {
 			t.Errorf("got these tables, want %q in them:\n%s", want, b.Markdown())

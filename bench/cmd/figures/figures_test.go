@@ -53,7 +53,8 @@ func TestPublishedResults_NameTheirCommitAndHaveATable(t *testing.T) {
 func TestGenerate_KeepsOnlyTheMethodWithoutResults(t *testing.T) {
 	files, err := generate(repository, results(t.TempDir()))
 	require.NoError(t, err)
-	if page := string(files[performancePage]); strings.Contains(page, "\n|") || strings.Count(page, "No result is published") != len(parts) {
+	page := string(files[performancePage])
+	if strings.Contains(page, "\n|") || strings.Count(page+string(files[methodsPage]), "No result is published") != len(parts) {
 		t.Errorf("got this page, want a command in place of every table:\n%s", page)
 	}
 }
@@ -85,26 +86,24 @@ func TestSplitByTLS_GivesEachTableItsTargets(t *testing.T) {
 	}
 }
 
-func TestSummary_NamesTheReleaseAndTheRunsOfEachPart(t *testing.T) {
+func TestPages_NameEachReleaseAndMachine(t *testing.T) {
 	mixed := results(t.TempDir())
-	for _, name := range []string{"throughput", "latency", "failover", "footprint"} {
+	for name, release := range map[string]string{"throughput": "1.0.0", "failover": "2.0.0", "footprint": "1.0.0"} {
 		r, err := read[map[string]any](published, name)
 		require.NoError(t, err)
-		release := "1.0.0"
-		if name == "latency" {
-			release = "2.0.0"
-		}
-		(*r)["machine"].(map[string]any)["version"] = release
-		(*r)["settings"].(map[string]any)["seconds"] = 20
+		machine := (*r)["machine"].(map[string]any)
+		machine["version"] = release
+		machine["processor"] = "CPU " + release
 		text, err := json.Marshal(r)
 		require.NoError(t, err)
 		require.NoError(t, writeFile(mixed.file(name), text))
 	}
 	var b report.Document
 	require.NoError(t, writeSummary(&b, mixed, ""))
-	for _, want := range []string{"Troupe 1.0.0 (throughput, failover, footprint) or 2.0.0 (latency)", "runs of 20 s.", "about 4,000 writes each"} {
+	require.NoError(t, writeMachine(&b, mixed, ""))
+	for _, want := range []string{"Troupe 1.0.0 or 2.0.0 and ZooKeeper", "a lone writer", "(CPU 1.0.0) for throughput and footprint", "(CPU 2.0.0) for failover"} {
 		if !strings.Contains(b.Markdown(), want) {
-			t.Errorf("got this summary, want %q in it:\n%s", want, b.Markdown())
+			t.Errorf("got this text, want %q in it:\n%s", want, b.Markdown())
 		}
 	}
 }

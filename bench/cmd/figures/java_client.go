@@ -18,14 +18,3 @@ func writeJavaClient(b *report.Document, r *javaclient.Report) {
 	b.EmptyLine()
 	b.Paragraph(describeTransports(transports) + describeSource(r.Header, timedRuns(r.Settings)))
 }
-
-// summarizeJavaClient writes a row for each network, with a cell for each of javaclient.Workloads.
-func summarizeJavaClient(b *report.Document, r *javaclient.Report) {
-	for _, network := range r.Networks {
-		cells := []string{network.String() + " between the servers"}
-		for _, row := range network.Rows {
-			cells = append(cells, compareRates(row, r.Settings).headline())
-		}
-		b.Row(cells...)
-	}
-}

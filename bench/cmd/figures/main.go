@@ -2,7 +2,7 @@
 // the results. Run it as root in the repository's top directory, on an idle machine:
 //
 //	go run ./bench/cmd/figures all           measure everything
-//	go run ./bench/cmd/figures readme        measure the README's tables
+//	go run ./bench/cmd/figures readme        measure the README's table
 //	go run ./bench/cmd/figures sweep idle    measure some parts
 //	go run ./bench/cmd/figures               only write the tables and charts
 package main

@@ -2,12 +2,15 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/dustin/go-humanize/english"
 
 	"troupe/bench/chart"
 	"troupe/bench/load"
@@ -19,6 +22,7 @@ const (
 	resultsDir      = "bench/results"
 	chartsDir       = "bench/charts"
 	performancePage = "cmd/troupe/manual/performance.md"
+	methodsPage     = "bench/README.md"
 	readme          = "README.md"
 )
 
@@ -57,7 +61,12 @@ func generate(repository string, all results) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	for page, sections := range map[string][]part{performancePage: parts, readme: {{name: "summary", write: writeSummary}}} {
+	sectionsOf := map[string][]part{performancePage: {{name: "machine", write: writeMachine}}, readme: {{name: "summary", write: writeSummary}}}
+	for _, p := range parts {
+		page := cmp.Or(p.page, performancePage)
+		sectionsOf[page] = append(sectionsOf[page], p)
+	}
+	for page, sections := range sectionsOf {
 		text, err := os.ReadFile(filepath.Join(repository, page))
 		if err != nil {
 			return nil, err
@@ -116,22 +125,48 @@ func drawCharts(all results) (map[string][]byte, error) {
 	return files, nil
 }
 
-// systemsAndMachine says what was measured, and where.
-func systemsAndMachine(h report.Header) string {
-	return "Troupe " + h.Machine.Version + peerAndMachine(h)
+// writeMachine names the machine once for all tables. If they are from several machines, it says which is from which.
+func writeMachine(b *report.Document, all results, _ string) error {
+	var machines []string
+	partsOf := make(map[string][]string)
+	for _, p := range parts {
+		if !all.has(p) {
+			continue
+		}
+		h, err := read[report.Header](all, p.name)
+		if err != nil {
+			return err
+		}
+		machine := fmt.Sprintf("%d CPUs (%s)", h.Machine.Cores, h.Machine.CPUModel)
+		if partsOf[machine] == nil {
+			machines = append(machines, machine)
+		}
+		partsOf[machine] = append(partsOf[machine], p.name)
+	}
+	if len(machines) == 0 {
+		return nil
+	}
+	if len(machines) > 1 {
+		for i, machine := range machines {
+			machines[i] += " for " + english.WordSeries(partsOf[machine], "and")
+		}
+	}
+	b.Paragraphf("The machine has %s.", strings.Join(machines, "; and "))
+	return nil
 }
 
-func peerAndMachine(h report.Header) (text string) {
+// peer names ZooKeeper's version, if it was measured.
+func peer(h report.Header) string {
 	if version, _, _ := strings.Cut(h.Machine.ServerVersions[load.Apache], "-"); version != "" {
-		text += " and ZooKeeper " + version
+		return " and ZooKeeper " + version
 	}
-	return fmt.Sprintf("%s on %d CPUs (%s)", text, h.Machine.Cores, h.Machine.CPUModel)
+	return ""
 }
 
 // describeSource returns the paragraph below a table.
 func describeSource(h report.Header, runs string) string {
 	commit, _, _ := strings.Cut(h.Machine.Revision, " checked out")
-	text := fmt.Sprintf("%s, commit %s; %s", systemsAndMachine(h), commit, runs)
+	text := fmt.Sprintf("Troupe %s (%s)%s; %s", h.Machine.Version, commit, peer(h), runs)
 	if h.Command != "" {
 		text += fmt.Sprintf(": `%s`", h.Command)
 	}

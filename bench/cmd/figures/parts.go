@@ -16,6 +16,7 @@ type part struct {
 	command     string // what is measured: the arguments of "troupe bench"
 	full, smoke string // how long, and at what size
 	troupeOnly  bool
+	page        string // where its table is, unless on the performance page
 	// alsoTLS adds the targets with TLS to the run, so that a drift of the machine does not pass for an effect of TLS.
 	// Their results are those of the part NAME-tls, which has no command of its own.
 	alsoTLS bool
@@ -35,8 +36,9 @@ var parts = []part{
 	{name: "sweep", minutes: 10, troupeOnly: true, write: writeSweep, command: "sweep --quick",
 		full: "--reads 0,50,90,100 --rounds 3 --seconds 10 --warm 1", smoke: "--servers 1,3 " + tinyRuns},
 	// The quotas of five servers leave one of two CPUs to the load generator.
-	{name: "model", minutes: 6, troupeOnly: true, write: writeModelCheck, command: "sweep --quick --quota 0.2",
-		full: "--servers 1,3,5 --rounds 3 --seconds 10 --lead 0.3 --warm 1", smoke: "--servers 3 --keys 10 " + tinyRuns},
+	{name: "model", minutes: 6, troupeOnly: true, page: methodsPage, write: writeModelCheck,
+		command: "sweep --quick --quota 0.2",
+		full:    "--servers 1,3,5 --rounds 3 --seconds 10 --lead 0.3 --warm 1", smoke: "--servers 3 --keys 10 " + tinyRuns},
 	{name: "throughput", minutes: 38, alsoTLS: true, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
 	{name: "throughput-tls", write: from(writeThroughput)},
 	{name: "java-client", minutes: 15, write: from(writeJavaClient), command: "java-client", full: "--rounds 3", smoke: "--rounds 1 --seconds 0.1 --warm 0"},
@@ -49,25 +51,25 @@ var parts = []part{
 		full: "--rounds 3", smoke: "--rounds 1 --lead 1 --after 1 --interruption 0.5 --znodes 100"},
 	{name: "large-values", minutes: 6, write: from(writeLargeValues), command: "large-values --servers 3 --values 100000,900000",
 		full: "--rounds 3 --seconds 10", smoke: "--keys 2 " + tinyRuns},
-	{name: "overload", minutes: 7, troupeOnly: true, write: from(writeScenarios), command: "scenario --servers 3 --scenarios overload",
-		full:  "--rounds 3 --for 40s", // each result takes a quarter of that
-		smoke: "--rounds 1 --for 1s --loads big-reads"},
-	{name: "sessions", minutes: 2, troupeOnly: true, write: from(writeScenarios), command: "scenario --servers 3 --scenarios failover,storm --rounds 1",
-		full:  "--settle 3s --failover-sessions 27000", // two thirds of them must fit a limit of 20,000 open files
-		smoke: "--settle 0s --for 1s --failover-sessions 200 --failover-watches 2000 --storm-sessions 200"},
-	{name: "tree", minutes: 3, troupeOnly: true, write: from(writeScenarios), command: "scenario --scenarios watches,large-tree --offline-fill --rounds 1",
-		full: "--settle 3s --for 40s --watches 5000000 --tree-znodes 5000000", smoke: "--settle 0s --for 400ms --watches 10000 --tree-znodes 20000"},
+	{name: "overload", minutes: 7, troupeOnly: true, page: methodsPage, write: from(writeScenarios),
+		command: "scenario --servers 3 --scenarios overload",
+		full:    "--rounds 3 --for 40s", // each result takes a quarter of that
+		smoke:   "--rounds 1 --for 1s --loads big-reads"},
+	{name: "sessions", minutes: 2, troupeOnly: true, page: methodsPage, write: from(writeScenarios),
+		command: "scenario --servers 3 --scenarios failover,storm --rounds 1",
+		full:    "--settle 3s --failover-sessions 27000", // two thirds of them must fit a limit of 20,000 open files
+		smoke:   "--settle 0s --for 1s --failover-sessions 200 --failover-watches 2000 --storm-sessions 200"},
+	{name: "tree", minutes: 3, troupeOnly: true, page: methodsPage, write: from(writeScenarios),
+		command: "scenario --scenarios watches,large-tree --offline-fill --rounds 1",
+		full:    "--settle 3s --for 40s --watches 5000000 --tree-znodes 5000000", smoke: "--settle 0s --for 400ms --watches 10000 --tree-znodes 20000"},
 }
 
 func selectParts(names []string) (selected []part, err error) {
 	if slices.Equal(names, []string{"all"}) {
-		names = nil
-		for _, p := range parts {
-			names = append(names, p.name)
-		}
+		names = namesOf(parts)
 	}
 	if slices.Equal(names, []string{"readme"}) {
-		names = headlinePartNames()
+		names = namesOf(headlines)
 	}
 	for _, name := range names {
 		i := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
