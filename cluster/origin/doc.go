@@ -3,7 +3,7 @@
 //
 // Of tells once where a server's data come from. View.Judge takes the origins that a server has seen, and the time that it
 // has waited, and says whether a candidate may lead, whose vote counts, and why the server waits. The elector, Zab's
-// discovery and the status all use that verdict. The rule is:
+// discovery and the status all use that verdict. The rules are:
 //
 //   - A quorum of members elects as Zab does. So does a quorum of imports, which are the disks of another ensemble's members.
 //     The files of a standalone ZooKeeper are no such quorum, and wait as standalone data do.

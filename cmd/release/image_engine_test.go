@@ -151,10 +151,10 @@ func (u *dockerUser) refused(why string) {
 	u.run("! docker compose up --exit-code-from zk", why)
 }
 
-// printed returns the block of shell commands in the manual's installation page that contains a text.
+// printed returns the block of shell commands in the manual's page on Docker that contains a text.
 func (u *dockerUser) printed(text string) string {
 	u.Helper()
-	return u.printedIn("install.md", text)
+	return u.printedIn("docker.md", text)
 }
 
 // printedIn is like printed, for any page.

@@ -154,9 +154,9 @@ func testStaticImage(u *dockerUser) {
 
 // The server serves once it has printed the line for which the manual lets Testcontainers wait.
 func testPrintedWait(u *dockerUser) {
-	found := regexp.MustCompile(`Wait\.forLogMessage\("([^"]+)"`).FindStringSubmatch(mustRead(u.T, "..", "..", manualDir, "install.md"))
+	found := regexp.MustCompile(`Wait\.forLogMessage\("([^"]+)"`).FindStringSubmatch(mustRead(u.T, "..", "..", manualDir, "docker.md"))
 	if found == nil {
-		u.Fatal("install.md has no Wait.forLogMessage")
+		u.Fatal("docker.md has no Wait.forLogMessage")
 	}
 	u.service("")
 	u.run("docker compose up -d")

@@ -66,7 +66,7 @@ func (s *Setup) addDirectories(v *variables, e Environment) {
 // warnNotPersistent warns if only one of the snapshot and the transaction log outlives the container.
 func (s *Setup) warnNotPersistent(e Environment) {
 	const warning = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
-		"see Volumes in 'troupe help install'"
+		"see Volumes in 'troupe help docker'"
 	switch data, log := e.IsPersistent(s.Config.DataDir), e.IsPersistent(s.Config.DataLogDir); {
 	case data && !log:
 		s.warn(warning, "the transaction log", s.Config.DataLogDir)
@@ -86,7 +86,7 @@ func (s *Setup) defaultDataDir(v *variables, e Environment) string {
 	switch {
 	case inOfficial && inBitnami && !e.IsPersistent(officialData):
 		v.refuse("both %[1]s and %[2]s have data, and %[1]s is discarded with this container: set ZOO_DATA_DIR=%[2]s. "+
-			"To keep the data of %[1]s instead, first empty %[2]s, and move them there. See Volumes in 'troupe help install'", officialData, bitnamiData)
+			"To keep the data of %[1]s instead, first empty %[2]s, and move them there. See Volumes in 'troupe help docker'", officialData, bitnamiData)
 	case inOfficial && inBitnami:
 		v.refuse("both %s and %s have data: set ZOO_DATA_DIR to the directory that the server is to use", officialData, bitnamiData)
 	case inBitnami:
@@ -95,7 +95,7 @@ func (s *Setup) defaultDataDir(v *variables, e Environment) string {
 		s.warn("the volume at %s is not used: the data are in %s", bitnamiVolume, officialData)
 	case inOfficial:
 		v.refuse("the volume at %[1]s is empty, and the server's data are in %[2]s, which is discarded with this container: "+
-			"move the data to %[3]s. See Volumes in 'troupe help install'",
+			"move the data to %[3]s. See Volumes in 'troupe help docker'",
 			bitnamiVolume, officialData, bitnamiData)
 	default:
 		return bitnamiData
@@ -175,7 +175,7 @@ func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, ar
 	if !e.IsPersistent(s.Config.DataDir) {
 		remedy = "mount a named volume at " + s.Config.DataDir + ", and copy them there"
 	}
-	remedy += " with the command under Volumes in 'troupe help install'"
+	remedy += " with the command under Volumes in 'troupe help docker'"
 	if s.Config.DataLogDir != s.Config.DataDir { // the command puts the transaction log beside the snapshot
 		remedy += ", and remove dataLogDir from " + s.ConfigPath
 	}

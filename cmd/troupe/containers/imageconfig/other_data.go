@@ -47,7 +47,7 @@ func (s *Setup) warnOfOtherData(e Environment) {
 	}
 	if len(others) > 0 {
 		s.warn("the data directory %s %s, but there are data in %s, which this server does not use: if they are its data, stop it, and set %s. "+
-			"See Volumes in 'troupe help install'", dataDir, problem, strings.Join(others, ", "), s.dataDirSetting(others[0]))
+			"See Volumes in 'troupe help docker'", dataDir, problem, strings.Join(others, ", "), s.dataDirSetting(others[0]))
 	}
 }
 

@@ -54,13 +54,13 @@ func (s *Setup) warnIneffective(environment []string) {
 		case name == "JMXPORT":
 			s.warn("%s has no effect: there is no JVM to monitor; use mntr or the Prometheus metrics", name)
 		case strings.HasPrefix(name, "ZOO_"):
-			s.warn("%s has no effect: 'troupe help install' lists the variables of this image", name)
+			s.warn("%s has no effect: 'troupe help docker' lists the variables of this image", name)
 		case strings.HasPrefix(name, "ZOOKEEPER_"):
 			otherImages = append(otherImages, name)
 		}
 	}
 	if len(otherImages) > 0 {
-		s.warn("no effect: %s. This image reads the ZOO_* variables that 'troupe help install' lists", strings.Join(otherImages, ", "))
+		s.warn("no effect: %s. This image reads the ZOO_* variables that 'troupe help docker' lists", strings.Join(otherImages, ", "))
 	}
 	if s.ignoresVariables && len(overridden) > 0 {
 		s.warn("%s exists already, so it does not get the settings of %s", s.ConfigPath, strings.Join(overridden, ", "))
