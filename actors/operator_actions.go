@@ -52,8 +52,11 @@ func (s *Server) HandOverTo(to wire.ServerID) {
 
 // Finalize finalizes an upgrade: it asks the leader to activate the latest cluster version, even if the configuration
 // holds the version back. It does not wait: callers poll the ensemble's health report for the outcome.
-func (s *Server) Finalize() {
-	s.send(&sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest()}})
+func (s *Server) Finalize() { s.finalize(false) }
+
+// finalize is Finalize. With allowAbsent, members that are down do not prevent it.
+func (s *Server) finalize(allowAbsent bool) {
+	s.send(&sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest(allowAbsent)}})
 }
 
 func (s *Server) sendToPeerActor(m any) {

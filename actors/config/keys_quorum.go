@@ -35,7 +35,7 @@ func quorumKeys(c *Config) []Key {
 			oneTimeOverride(&c.TrustEmpty, "a server that has lost its data may vote, so writes that only such servers had acknowledged are lost")),
 		supportedKey(autoFinalizeKey, "true",
 			"whether an upgrade is finalized as soon as all servers run the new release; "+
-				"with false, you can roll the upgrade back until you run `troupe ensemble finalize`", autoFinalize),
+				"with false, you can roll back to a release with a lower cluster version (0.2.0 or earlier) until you run `troupe ensemble finalize`", autoFinalize),
 		supportedKey("sslQuorum", "false", "whether connections between servers use mutual TLS, including those to the old ensemble in a live migration",
 			func(p *parser, e entry) { p.sslQuorum, _ = p.parseBool(e) }),
 		supportedKey("quorumSecret", "", "the secret with which the servers of an ensemble authenticate each other",

@@ -1,8 +1,10 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
+	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -57,6 +59,10 @@ func (w *world) restart(n *node) {
 
 // upgradeAll upgrades all servers that are to be upgraded, and reports whether there were any.
 func (w *world) upgradeAll() bool {
+	// If a quorum was upgraded before the bootstrap, the ensemble rejects the old binary, and asks for its upgrade.
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return zab.HasBootstrapMark(n.disk.ensemble) }) {
+		clear(w.neverUpgraded)
+	}
 	missing := false
 	for i, n := range w.nodes {
 		if min(n.maxVersion, n.installedVersion) < schema.MaxClusterVersion && !w.neverUpgraded[i] {

@@ -177,7 +177,7 @@ func Assess(v View) Report {
 		if m.State == Down && v.rollout().awaitsAnotherLeader(m.ID, v.Leader) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d joins once another server leads, because its server.N lines lack server %d", m.ID, v.Leader))
 		} else if m.State != Serving {
-			r.Problems = append(r.Problems, m.problem())
+			r.Problems = append(r.Problems, m.problem()+m.refusalAt(r.ClusterVersion))
 		}
 	}
 	r.addMembershipSource(v.Membership)
@@ -404,6 +404,8 @@ func (r Report) CanFinalizeUpgrade(version uint8) error {
 		switch {
 		case m.State == DiskDamaged, m.State == DiskLost, m.State == DiskStalled:
 			return fmt.Errorf("%s: repair it first", m.problem())
+		case m.State == Down:
+			return fmt.Errorf("%s: start it, or remove it from the ensemble, or finalize with --allow-absent", m.problem())
 		case m.State != Serving && m.State != Lagging:
 			return fmt.Errorf("%s: start it, or remove it from the ensemble", m.problem())
 		case m.MaxClusterVersion < version:

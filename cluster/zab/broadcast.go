@@ -36,7 +36,7 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 			return p.reconfig.requestCheck(out)
 		}
 		if isFinalizeRequest(&r) {
-			p.version.finalize()
+			p.version.finalize(&r)
 		}
 		if r.Op == wire.OpReconfig && p.o.Standalone {
 			r = toErrorRecord(r, wire.Unimplemented)

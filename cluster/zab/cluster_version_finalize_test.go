@@ -11,6 +11,7 @@ import (
 func TestFinalize_CannotBeForged(t *testing.T) {
 	for _, r := range []schema.Record{
 		{Op: wire.OpError, Session: 7, Cxid: finalizeXid},
+		{Op: wire.OpError, Session: 7, Cxid: finalizeAllowAbsentXid},
 		{Op: wire.OpError},
 		{Op: wire.OpDeleteContainer, Cxid: finalizeXid},
 	} {

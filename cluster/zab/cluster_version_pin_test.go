@@ -17,7 +17,7 @@ func pinningInfo(id wire.ServerID, p Position) *peermsg.FollowerInfo {
 
 func (r *leaderFixture) finalizes() uint8 {
 	r.t.Helper()
-	r.step(Submit{Requests: []schema.Record{FinalizeUpgradeRequest()}})
+	r.step(Submit{Requests: []schema.Record{FinalizeUpgradeRequest(false)}})
 	a := firstEffect[Append](r.step(Flush{}).out)
 	if a == nil {
 		r.t.Fatalf("effects = %v, want an Append", r.out)
@@ -140,6 +140,6 @@ func TestHold_ImportedEnsembleIsMarkedInAClusterIDOfTheUsualLength(t *testing.T)
 	p := importedHistory(5)
 	r := lead(t, 3, p)
 	r.l.o.ClusterID = "0123456789abcdef0123456789abcdef"
-	r.heard(2, info(2, p)).step(AcceptedEpochStored{2}).accepts(2, 2)
+	r.heard(2, infoWithVersion(2, p, true, schema.MaxClusterVersion)).step(AcceptedEpochStored{2}).accepts(2, 2)
 	wantEqual(t, "cluster id", wantSent[*peermsg.NewLeader](t, r.out, 2, true).ClusterID, "0123456789abcdef01234567b007b007")
 }

@@ -54,6 +54,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		n.lostLog = true
 	}
 	d.learners[from] = n
+	d.version.onJoined(n)
 	d.reportDue = true
 	d.lastProgress = d.now
 	observesRollover := !n.isVoter && m.AcceptedEpoch <= d.rollover.nextEpoch && m.CurrentEpoch <= d.epoch
@@ -252,8 +253,8 @@ func (d *discovery) chooseClusterID() {
 	}
 	if d.pos.ClusterID == "" {
 		d.pos.ClusterID = d.o.ClusterID
-		if d.pos.LastZxid == 0 || d.pos.Imported {
-			d.pos.ClusterID = withBootstrapMark(d.o.ClusterID)
+		if d.pos.LastZxid == 0 || d.pos.Imported || d.o.PostdatesFirstRelease {
+			d.pos.ClusterID = d.version.bootstrap()
 		}
 	}
 }

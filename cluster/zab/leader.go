@@ -28,9 +28,11 @@ type Options struct {
 	ClusterVersion uint8
 	// PinClusterVersion pins the cluster version until an operator finalizes the upgrade: see FinalizeUpgradeRequest.
 	PinClusterVersion bool
-	// PostdatesFirstRelease says that the ensemble began in a way that the first release lacks: from a backup, or by a
-	// self-managed bootstrap.
+	// PostdatesFirstRelease says that the ensemble began in a way that the first release lacks: from a backup, by an
+	// import, or by a self-managed bootstrap.
 	PostdatesFirstRelease bool
+	// AnnouncedVersions has the highest cluster version of each member whose handshake this process has seen.
+	AnnouncedVersions map[wire.ServerID]uint8
 	// ClusterID is the cluster id to assign if the ensemble has none yet.
 	ClusterID string
 	// TenureID is a random number that identifies this period of leadership, which may span several epochs. See
@@ -105,7 +107,7 @@ func NewLeader(o Options, pos Position) *Leader {
 	*l.rollover = epochRollover{tenure: t, pipeline: l.pipeline}
 	*l.digests = digestChecker{tenure: t}
 	*l.memory = memoryPressure{tenure: t, version: l.version}
-	*l.version = versionGate{tenure: t, active: pos.clusterVersion()}
+	*l.version = newVersionGate(t)
 	*l.reporter = progressReporter{tenure: t, pipeline: l.pipeline}
 	l.resizer = newResizer(l)
 	l.synchronizer.resizer = l.resizer

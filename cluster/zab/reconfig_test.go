@@ -111,7 +111,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		"it is away since before a restart":   {wire.MakeZxid(1, 5), false, false, true},
 		"it is joining with an older program": {wire.MakeZxid(1, 5), false, true, false},
 	} {
-		p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: c.last, CommittedZxid: c.last, LogIntact: true}
+		p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: c.last, CommittedZxid: c.last, LogIntact: true, ClusterID: "of the first release"}
 		r := lead(t, 3, p)
 		r.l.o.ReconfigEnabled = true
 		able := func(id wire.ServerID) *peermsg.FollowerInfo {

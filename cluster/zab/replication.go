@@ -41,7 +41,7 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage < stageSyncing || n.source == fromSnapshot {
 		return out
 	}
-	// only a non-member can be outdated: a member would have blocked the upgrade
+	// only a non-member can be outdated: a member that had joined would have held the version back
 	if why := UnsupportedVersionReason(n.id, n.info.ClusterVersion, r.version.active); why != "" {
 		n.stage = stageJoined
 		return append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}})

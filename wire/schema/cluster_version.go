@@ -2,7 +2,8 @@ package schema
 
 // The cluster version covers everything that all servers must do identically. A record carries the version that was
 // active when it was proposed, and every server always evaluates it by the rules of that version. The leader raises the
-// version once every member serves and supports the new one. From then on, older releases are rejected.
+// version once every member serves and supports the new one. From then on, older releases are rejected. A new ensemble
+// needs only a quorum to reach ClusterVersionOfNewEnsembles.
 //
 // Invariant: a new record field, evaluation rule or peer message is used only after the version that introduces it is
 // active. The manual (contributing/extending.md) says how to add a version.
@@ -24,6 +25,10 @@ const (
 	// ClusterVersionOfPreviousRelease is the highest version of the last release that lacks MaxClusterVersion (0.2.0).
 	// A new ensemble with upgrade.autoFinalize=false starts at it.
 	ClusterVersionOfPreviousRelease = 7
+
+	// ClusterVersionOfNewEnsembles is the version that an ensemble gets from its first quorum. It has all features that
+	// clients and operators use. It is not the latest, because an absent member may have upgrade.autoFinalize=false.
+	ClusterVersionOfNewEnsembles = 7
 
 	// ClusterVersionOfMigratedTxns is the cluster version of records that hold Apache ZooKeeper's transactions during a live
 	// migration. It is fixed, because a higher version would finalize an upgrade as a side effect.

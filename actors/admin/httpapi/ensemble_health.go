@@ -110,12 +110,17 @@ func (s *commandService) finalize(q *commandRequest) (*adminapi.Finalize, error)
 	if done {
 		q.outcome = outcomeNothingToDo
 	} else {
-		if err := r.CanFinalizeUpgrade(schema.MaxClusterVersion); err != nil {
+		allowAbsent := q.URL.Query().Get(adminapi.AllowAbsentParameter) == "true"
+		canFinalize := r.CanFinalizeUpgrade
+		if allowAbsent {
+			canFinalize = r.CanFinalizeWithoutAbsent
+		}
+		if err := canFinalize(schema.MaxClusterVersion); err != nil {
 			return nil, refusal(http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())
 		}
 		event.Event{Type: event.FinalizeRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).
 			Msg("finalizing the upgrade at an operator's request")
-		s.o.FinalizeUpgrade()
+		s.o.FinalizeUpgrade(allowAbsent)
 	}
 	return &adminapi.Finalize{Done: done, ClusterVersion: int(r.ClusterVersion)}, nil
 }

@@ -26,7 +26,12 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 		v.ClusterVersion = tree.ClusterVersion
 	}
 	r := health.Assess(v)
-	r.SettleNewClusterVersion(tree != nil && tree.AppliedZxid != 0)
+	hasWrites := tree != nil && tree.AppliedZxid != 0
+	r.SettleNewClusterVersion(hasWrites)
+	if has := f.State.HasInitialVersion.Load(); has != nil && (*has)() {
+		r.SettleInitialVersion(hasWrites)
+	}
+	r.WarnOfMissingFeatures()
 	r.Standalone = !f.Config.Ensemble()
 	r.SelfManaged = f.Config.Gather.Enabled()
 	// without a leader, the peer warning is already reported as a problem

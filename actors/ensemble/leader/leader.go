@@ -56,6 +56,7 @@ type Options struct {
 	OnStats                func(zab.LeaderStats)      // called at each tick and when a server's state changes
 	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure
 	DiskFault              func() peermsg.DiskFault   // returns the fault of this server's disk; may be nil
+	PeerClusterVersion     func(wire.ServerID) uint8  // the highest version that a server has last announced, or 0; may be nil
 	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
 }
 
@@ -93,6 +94,7 @@ type Leader struct {
 
 // New returns the leader actor.
 func New(o Options) *Leader {
+	o.Zab.AnnouncedVersions = o.announcedVersions()
 	z := zab.NewLeader(o.Zab, o.Position)
 	s := sessions.NewLeader(o.Zab.Self, z)
 	s.Password = o.SessionPassword

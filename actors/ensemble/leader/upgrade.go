@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/ensemble/role"
+	"troupe/wire"
 	"troupe/wire/schema"
 )
 
@@ -20,6 +21,20 @@ type upgradeBlockers struct {
 	holdLogged bool // the wait for an operator to finalize the upgrade has been logged
 }
 
+// announcedVersions returns the highest cluster version of each member that has announced one.
+func (o *Options) announcedVersions() map[wire.ServerID]uint8 {
+	if o.PeerClusterVersion == nil {
+		return nil
+	}
+	all := make(map[wire.ServerID]uint8)
+	for _, id := range o.Position.LatestConfig().AllServers() {
+		if v := o.PeerClusterVersion(id); v != 0 {
+			all[id] = v
+		}
+	}
+	return all
+}
+
 // watchUpgrade logs once which servers keep the cluster version from being raised.
 func (l *Leader) watchUpgrade() {
 	u := &l.upgrade
@@ -29,7 +44,7 @@ func (l *Leader) watchUpgrade() {
 		if held && !u.holdLogged {
 			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
 				Msg("the upgrade is not finalized, because upgrade.autoFinalize=false: " +
-					"you can roll back to the previous release until you run 'troupe ensemble finalize'")
+					"you can roll back to a release with a lower cluster version until you run 'troupe ensemble finalize'")
 		}
 		*u = upgradeBlockers{holdLogged: held}
 		return
@@ -43,5 +58,5 @@ func (l *Leader) watchUpgrade() {
 	u.logged = true
 	l.o.Logger.Info().Str("code", "upgrade_waiting").Ints64("earlier_version", role.ServerIDsForLog(earlier)).Ints64("absent", role.ServerIDsForLog(absent)).
 		Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
-		Msg("the upgrade cannot be finalized yet: the cluster version is raised once every member runs this release and is serving")
+		Msg("the latest cluster version is not active yet: it needs every member to run this release, and to serve")
 }

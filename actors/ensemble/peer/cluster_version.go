@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/leader"
+	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/zab"
@@ -36,17 +37,30 @@ func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) 
 func (p *Peer) onClusterVersionChanged(c actor.Context, m *role.ClusterVersionChanged) {
 	p.clusterVersion.Store(uint32(m.To))
 	for _, id := range p.outdatedServers(m.To) {
-		c.Stop(p.links[id])
+		if slices.Contains(p.servers().AllServers(), id) { // a member keeps its link actor, for when it is upgraded
+			c.Send(p.links[id], &link.Disconnect{Reason: zab.UnsupportedVersionReason(id, p.clusterVersions[id], m.To)})
+		} else {
+			c.Stop(p.links[id])
+		}
 	}
 	switch {
-	case m.From == schema.ClusterVersionFirst: // new, imported and restored data begin there too, so the history gets no upgrade
+	case p.isPartOfBootstrap(m.From):
 		p.o.Logger.Info().Str("code", "cluster_version_raised").Uint8("evaluation_version", m.To).Uint8("before", m.From).
-			Msg("the cluster version is raised: all members run this release, and servers of earlier releases can no longer join")
+			Msg("the cluster version is raised: servers of releases that lack it can no longer join")
 	case m.From > schema.ClusterVersionFirst:
 		event.Event{Type: event.VersionRaised, Detail: fmt.Sprint(m.To), Key: fmt.Sprint("version ", m.To)}.Emit(p.o.Events, p.o.Logger).
 			Uint8("evaluation_version", m.To).Uint8("before", m.From).
-			Msg("the upgrade is finalized and the cluster version is raised: all members run this release, and servers of earlier releases can no longer join")
+			Msg("the upgrade is finalized and the cluster version is raised: servers of releases that lack it can no longer join")
 	}
+}
+
+// isPartOfBootstrap reports whether leaving a cluster version is no upgrade, and so no event for the history. New, imported and
+// restored data begin at the first version, and stay at their initial one until the last member has started.
+func (p *Peer) isPartOfBootstrap(from uint8) bool {
+	if from == schema.ClusterVersionOfNewEnsembles && !p.o.Leader.Zab.PinClusterVersion {
+		return zab.HasBootstrapMark(p.localState().StoredClusterID)
+	}
+	return from == schema.ClusterVersionFirst
 }
 
 // onSettings records the settings from another server's Hello, and updates the leader's record flags.
@@ -70,11 +84,10 @@ func (p *Peer) recordFlags() schema.RecordFlags {
 	return f
 }
 
-// outdatedServers returns the connected servers that do not support a cluster version. They are all non-members, since a
-// version is activated only when every member supports it.
+// outdatedServers returns the connected servers that do not support a cluster version.
 func (p *Peer) outdatedServers(clusterVersion uint8) (ids []wire.ServerID) {
 	for id, latest := range p.clusterVersions {
-		if p.links[id] != nil && !slices.Contains(p.servers().AllServers(), id) && zab.UnsupportedVersionReason(id, latest, clusterVersion) != "" {
+		if p.links[id] != nil && zab.UnsupportedVersionReason(id, latest, clusterVersion) != "" {
 			ids = append(ids, id)
 		}
 	}

@@ -69,6 +69,7 @@ func (r *Replica) newPeerOptions(m *logreplay.Data, log *actor.PID) peer.Options
 		self = max(self, 1) // the id is part of session ids, and a standalone Apache ZooKeeper uses 1 too
 		servers.Voters = []wire.ServerID{self}
 	}
+	r.publishInitialVersion(m.Imported)
 	gauge := &memory.PressureGauge{FullPercent: cfg.MemoryFullAt, SoftLimit: cfg.Keeper.MemorySoftLimit, Log: r.o.Log, Events: r.o.Events}
 	filled := func() zab.MemoryUsage {
 		percent, full := gauge.Sample()
@@ -86,8 +87,9 @@ func (r *Replica) newPeerOptions(m *logreplay.Data, log *actor.PID) peer.Options
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Events: r.o.Events,
 			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot, Addresses: addresses, Links: links,
 			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.State.DiskFault,
-			Expiries:  r.o.Metrics.Expiries,
-			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
+			PeerClusterVersion: r.peerClusterVersion,
+			Expiries:           r.o.Metrics.Expiries,
+			OnExpired:          func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
 				counters.Learners.Store(int64(c.Learners))
 				r.o.State.SyncedFollowers.Store(int64(c.Followers))
@@ -98,7 +100,7 @@ func (r *Replica) newPeerOptions(m *logreplay.Data, log *actor.PID) peer.Options
 			},
 			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, HasQuorumPort: others != nil,
 				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg),
-				ClusterID: newID(m.Imported), PostdatesFirstRelease: r.ensemble != nil && r.ensemble.PostdatesFirstRelease(),
+				ClusterID: newID(m.Imported), PostdatesFirstRelease: m.Imported || r.ensemble != nil && r.ensemble.PostdatesFirstRelease(),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.State.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, Events: r.o.Events,

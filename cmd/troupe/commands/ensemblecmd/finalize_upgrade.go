@@ -17,11 +17,16 @@ import (
 	"troupe/wire/ctxtime"
 )
 
-const finalizeLong = `Finalize an upgrade when upgrade.autoFinalize=false is set. Finalizing raises the
-cluster version, which enables the new release's features and data formats.
-Afterwards, no server can be downgraded to the previous release with its data.
+const finalizeLong = `Finalize an upgrade when upgrade.autoFinalize=false is set, or a member is absent.
+Finalizing raises the cluster version, which enables the new release's features
+and data formats. That ends a rollback only to releases with a lower cluster
+version: 0.2.0 and earlier. All releases since 0.3.0 have cluster version 8, so
+you can roll back to any of them afterwards.
 
 All members, observers included, have to run the new release and serve clients.
+With --allow-absent, members may be down. If one of them returns with 0.2.0 or
+earlier, it is refused until you upgrade it, and keeps its data.
+
 Any member accepts the command, and so does a standalone server. It succeeds if
 the upgrade is finalized already. See 'troupe help upgrading'.
 
@@ -41,18 +46,27 @@ func postWithRetry(ctx context.Context, admin *remote.AdminClient, command strin
 }
 
 func newFinalize() *cobra.Command {
-	return new(sharedflags.AdminOperation).Bind(&cobra.Command{
+	var allowAbsent bool
+	cmd := new(sharedflags.AdminOperation).Bind(&cobra.Command{
 		Use:     "finalize",
-		Short:   "Finalize an upgrade, after which it cannot be rolled back",
+		Short:   "Finalize an upgrade by raising the cluster version",
 		Long:    finalizeLong,
 		Example: "  troupe ensemble finalize zoo.cfg",
-	}, finalize)
+	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+		return finalize(ctx, admin, allowAbsent)
+	})
+	cmd.Flags().BoolVar(&allowAbsent, "allow-absent", false, "finalize although members are down")
+	return cmd
 }
 
-func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+func finalize(ctx context.Context, admin *remote.AdminClient, allowAbsent bool) (string, any, error) {
 	var answer adminapi.Finalize
 	for requested := false; ; requested = true {
-		err := postWithRetry(ctx, admin, "finalize", url.Values{}, &answer)
+		params := url.Values{}
+		if allowAbsent {
+			params.Set(adminapi.AllowAbsentParameter, "true")
+		}
+		err := postWithRetry(ctx, admin, "finalize", params, &answer)
 		if err != nil && !requested {
 			return "", nil, err
 		}

@@ -15,6 +15,7 @@ import (
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/ensemble/healthcheck"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 const healthLong = `Report the health of the whole ensemble, with its failure tolerance, and each
@@ -157,7 +158,8 @@ func versionOf(m health.Member) string {
 	return fmt.Sprintf("%s/%d", output.EscapeForTerminal(m.Version), m.MaxClusterVersion)
 }
 
-// clusterVersionLine returns a line with the active cluster version and the state of any pending upgrade.
+// clusterVersionLine returns a line with the active cluster version and the state of any pending upgrade. A second line names
+// the members that the upgrade waits for.
 func clusterVersionLine(r health.Report) string {
 	if r.ClusterVersion == 0 {
 		return "cluster version: unknown"
@@ -166,13 +168,24 @@ func clusterVersionLine(r health.Report) string {
 	for _, m := range r.Members {
 		latest = max(latest, m.MaxClusterVersion)
 	}
-	switch {
-	case latest <= r.ClusterVersion:
+	if latest <= r.ClusterVersion {
 		return line
-	case r.ClusterVersionHeld:
-		return fmt.Sprintf("%s (held; 'troupe ensemble finalize' raises it to %d, and ends the possibility of a rollback)", line, latest)
-	case !slices.ContainsFunc(r.Members, func(m health.Member) bool { return m.MaxClusterVersion < latest }):
-		return fmt.Sprintf("%s (not held; it becomes %d with the next write while all members are running)", line, latest)
 	}
-	return fmt.Sprintf("%s (not held; it becomes %d with the first write after all members run the new release)", line, latest)
+	var state string
+	switch {
+	case r.ClusterVersionHeld:
+		state = fmt.Sprintf("held; 'troupe ensemble finalize' raises it to %d, and ends the possibility of a rollback to a release that lacks %[1]d", latest)
+	case !slices.ContainsFunc(r.Members, func(m health.Member) bool { return m.MaxClusterVersion != 0 && m.MaxClusterVersion < latest }):
+		state = fmt.Sprintf("not held; it becomes %d with the next write while all members are running", latest)
+	default:
+		state = fmt.Sprintf("not held; it becomes %d with the first write after all members run the new release", latest)
+	}
+	line = fmt.Sprintf("%s (%s)", line, state)
+	if holders := r.VersionHolders(latest); holders != "" {
+		line += fmt.Sprintf("\n  kept at %d by %s", r.ClusterVersion, holders)
+		if r.ClusterVersion >= schema.ClusterVersionOfNewEnsembles && latest <= schema.MaxClusterVersion {
+			line += "; all features work meanwhile"
+		}
+	}
+	return line
 }

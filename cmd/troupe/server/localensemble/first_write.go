@@ -19,8 +19,8 @@ func (m member) hasData() bool {
 }
 
 // persistClusterVersion opens and closes a session once all servers of a new ensemble serve. Only a write stores the cluster
-// version that the leader has chosen, and the next leader cannot choose one while a member is down. So without that write, killing
-// the leader first would leave the ensemble at version 1. An existing ensemble gets no write, which could finalize an upgrade.
+// version that the leader has chosen, and the next leader cannot choose the latest while a member is down. So without that write,
+// killing the leader first would leave the ensemble below it. An existing ensemble gets no write, which could finalize an upgrade.
 func (e *ensemble) persistClusterVersion(ctx context.Context, roles []state.Role) {
 	leader := slices.Index(roles, state.RoleLeader)
 	if !e.needsFirstWrite || leader < 0 || slices.Contains(roles, state.RoleNone) {
