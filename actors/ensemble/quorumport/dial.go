@@ -79,7 +79,7 @@ func (d Dialer) Dial(ctx context.Context, t Target) (*Outbound, error) {
 	if !d.Security.Authenticates() {
 		return &Outbound{socket, socket, opened, plaintextAdvice}, nil
 	}
-	config := d.Security.config(true, hostsOf(t.Address))
+	config := d.Security.config(true, certifiedHosts(d.Resolver, t.Address))
 	if !t.ForLink {
 		config.NextProtos = []string{requestProtocol}
 	}

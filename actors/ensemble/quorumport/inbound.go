@@ -57,7 +57,7 @@ func (c *Inbound) IsFromMemberHost() bool {
 
 // VerifyHostname checks, with quorum TLS, that the caller's certificate is valid for a server's address.
 func (c *Inbound) VerifyHostname(address string) error {
-	return c.port.o.Security.verifyDialerHostname(c.certificate, hostsOf(address))
+	return c.port.o.Security.verifyDialerHostname(c.certificate, certifiedHosts(c.port.o.Resolver, address))
 }
 
 func (c *Inbound) expire() {

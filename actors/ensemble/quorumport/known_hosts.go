@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/ensemble/resolver"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )
@@ -100,7 +101,7 @@ func (h *memberHosts) resolveAll() map[netip.Addr][]wire.ServerID {
 		all.Go(func() {
 			var ips []netip.Addr
 			for _, host := range hostsOf(address) {
-				more, err := h.port.o.Resolver.LookupHost(ctx, host)
+				more, err := h.port.o.Resolver.LastKnown(ctx, host)
 				if err != nil { // not logged here, because the next dial logs the failure as a warning
 					h.port.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("a peer's host name does not resolve")
 				}
@@ -129,6 +130,18 @@ func (h *memberHosts) describe(a net.Addr) string {
 	}
 	ids = slices.Sorted(slices.Values(ids))
 	return fmt.Sprintf("%s (address of %s)", a, quorum.NameServers(ids))
+}
+
+// certifiedHosts returns the hosts for one of which a server's certificate must be valid. A certificate may name only an IP
+// address, so the last addresses of a name count while its lookup fails.
+func certifiedHosts(names *resolver.Resolver, addresses string) []string {
+	all := hostsOf(addresses)
+	for _, host := range hostsOf(addresses) {
+		if resolver.CanMove(host) {
+			all = append(all, names.StaleAddresses(host)...)
+		}
+	}
+	return all
 }
 
 // hostsOf returns the hosts in a server's addresses.

@@ -67,7 +67,7 @@ func (p *Port) lastKnownBind() (all []string) {
 	defer cancel()
 	for address := range strings.SplitSeq(p.o.Bind, "|") {
 		if host, port, err := net.SplitHostPort(address); err == nil && host != "" {
-			if ips, err := p.o.Resolver.LookupHost(ctx, host); err == nil {
+			if ips, _ := p.o.Resolver.LastKnown(ctx, host); len(ips) > 0 {
 				all = append(all, net.JoinHostPort(ips[0].String(), port))
 			}
 		}

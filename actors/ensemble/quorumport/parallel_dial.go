@@ -33,13 +33,14 @@ func (d Dialer) dialOnce(ctx context.Context, address string, turn int, maxRound
 	if _, noAddress := netip.ParseAddr(host); err != nil || noAddress == nil || host == "" {
 		return d.attemptOne(ctx, address, maxRoundTrip)
 	}
-	ips, err := d.Resolver.LookupHost(ctx, host)
-	if err != nil {
-		return nil, err
-	}
-	return dialInTurn(ips, turn, func(ip netip.Addr) (net.Conn, error) {
+	ips, unresolved := d.Resolver.LastKnown(ctx, host)
+	conn, err := dialInTurn(ips, turn, func(ip netip.Addr) (net.Conn, error) {
 		return d.attemptOne(ctx, net.JoinHostPort(ip.String(), port), maxRoundTrip)
 	})
+	if conn == nil { // if the server is not at its last address either, the operator has to look at the name
+		return nil, errors.Join(unresolved, err)
+	}
+	return conn, nil
 }
 
 // dialInTurn dials the addresses round-robin, starting at index turn, until one answers.

@@ -208,6 +208,9 @@ func (s Security) verifyHostname(leaf *x509.Certificate, hosts []string) (err er
 	if s.stores == nil || s.skipHostnameCheck {
 		return nil
 	}
+	if slices.ContainsFunc(hosts, func(host string) bool { return trust.VerifyHost(leaf, host) == nil }) {
+		return nil // without waiting for DNS, which may be down
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), hostsTimeout)
 	defer cancel()
 	err = errors.New("the peer's host is not known")

@@ -4,12 +4,14 @@
 // canceled with its caller would never fail over to the second name server. Answers are cached, and failures are
 // retried with backoff. While no name server responds, the last answer is used, even after a restart.
 //
-// An answer is fresh for a second. A name that does not exist (NXDOMAIN) loses its last address, and is looked up again
-// after 250 ms, then with exponential backoff up to 4 s. SERVFAIL counts as no answer. The last answers are stored in
-// troupe/dns-cache in the dataDir. SRV targets are absolute names, to which no search domain applies.
+// An answer is fresh for a second. A name that does not exist (NXDOMAIN) is looked up again after 250 ms, then with
+// exponential backoff up to 4 s. Its last addresses still serve to reach a member, since a name server may deny names by
+// mistake, but they admit no new server and prove no identity. SERVFAIL counts as no answer. The last answers are stored
+// in troupe/dns-cache in the dataDir. SRV targets are absolute names, to which no search domain applies.
 package resolver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -62,12 +64,12 @@ type query struct {
 	isSRV bool
 }
 
-// entry is the state of one DNS query. Invariant: at most one of answers and err is set.
+// entry is the state of one DNS query. Both answers and err are set if a name that had an answer has been denied since.
 type entry struct {
-	answers  []string // IP addresses, or host:port of SRV records; sorted
+	answers  []string // the last IP addresses, or host:port of SRV records; sorted
 	err      error
 	absolute bool // the name is an SRV target, to which no search domain applies
-	stale    bool // the last lookup got no response
+	stale    bool // the last lookup has failed, and answers are those of an earlier one
 
 	lookupDone      chan struct{} // closed when the lookup in progress ends; nil if there is none
 	lookupStartedAt time.Time     // when the lookup in flight began
@@ -99,8 +101,17 @@ func (r *Resolver) Close() {
 	r.cancel()
 }
 
-// LookupHost returns the IP addresses of a host, IPv4 first.
+// LookupHost returns the IP addresses of a host, IPv4 first. It returns none while DNS denies the name.
 func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, error) {
+	ips, err := r.LastKnown(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	return ips, nil
+}
+
+// LastKnown is like LookupHost, but while DNS denies the name, it returns the last addresses together with the error.
+func (r *Resolver) LastKnown(ctx context.Context, host string) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip.Unmap()}, nil
 	}
@@ -113,6 +124,16 @@ func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, e
 	}
 	slices.SortFunc(ips, netip.Addr.Compare)
 	return ips, err
+}
+
+// StaleAddresses returns the last addresses of a host whose latest lookup has failed. It starts no lookup.
+func (r *Resolver) StaleAddresses(host string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e := r.entries[query{name: host}]; e != nil && e.stale {
+		return e.answers
+	}
+	return nil
 }
 
 // ResolveSeeds resolves the names in ensemble.servers to host:port addresses. A name without a port is looked up as an
@@ -151,9 +172,9 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	ips, err := r.LookupHost(ctx, host)
-	if err != nil {
-		return nil, err
+	ips, unresolved := r.LastKnown(ctx, host)
+	if len(ips) == 0 {
+		return nil, unresolved
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -190,7 +211,7 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 		case <-next:
 		}
 	}
-	return nil, first
+	return nil, cmp.Or(unresolved, first)
 }
 
 // resolve returns the answer to a DNS query, and starts a lookup if one is due. If that lookup takes longer than staleAfter
@@ -245,20 +266,19 @@ func (r *Resolver) entry(q query) *entry {
 	return r.entries[q]
 }
 
-// refresh runs a DNS lookup and updates the cache entry. After a failure it keeps the cached addresses, unless the name
-// server answered that the name does not exist.
+// refresh runs a DNS lookup and updates the cache entry. After a failure it keeps the cached addresses.
 func (r *Resolver) refresh(q query, e *entry, absolute bool) {
 	answers, err := r.lookup(q, absolute)
 	dns, _ := errors.AsType[*net.DNSError](err)
 	r.mu.Lock()
 	wasStale := e.stale
 	notFound := dns != nil && dns.IsNotFound
-	e.stale = err != nil && e.answers != nil && !notFound
-	if !e.stale {
-		e.answers = answers
+	e.stale = err != nil && e.answers != nil
+	if !e.stale || notFound {
 		e.err = err
 	}
 	if err == nil {
+		e.answers = answers
 		e.nextLookupAt = time.Now().Add(answerTTL)
 		e.backoff = 0
 	} else {

@@ -175,12 +175,47 @@ func TestLookupHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 	for _, c := range []struct {
 		rcode int
 		want  string
-	}{{dns.RcodeServerFailure, "[10.0.0.1]"}, {dns.RcodeNameError, "[]"}} {
+	}{{dns.RcodeServerFailure, "[10.0.0.1]"}, {dns.RcodeNameError, "[]"}, {dns.RcodeServerFailure, "[]"}, {dns.RcodeSuccess, "[10.0.0.1]"}} {
 		n.set(func() { n.rcode = c.rcode })
 		restarted.refreshNow("zk-0.zk.test.")
 		if ips, err := restarted.LookupHost(t.Context(), "zk-0.zk.test."); fmt.Sprint(ips) != c.want {
 			t.Errorf("LookupHost after %s = %v, %v, want %s", dns.RcodeToString[c.rcode], ips, err, c.want)
 		}
+		if stale := restarted.StaleAddresses("zk-0.zk.test."); (len(stale) == 0) != (c.rcode == dns.RcodeSuccess) {
+			t.Errorf("StaleAddresses after %s = %v", dns.RcodeToString[c.rcode], stale)
+		}
+	}
+}
+
+func TestDial_TriesTheLastAddressOfADeniedName(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	n := serve(t, "zk.test. A 127.0.0.1")
+	store := DiskCache{DataDir: t.TempDir()}
+	if err := os.Mkdir(filepath.Join(store.DataDir, "troupe"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	first := n.resolver(t, store)
+	first.refreshNow("zk.test.")
+	n.set(func() { n.rcode = dns.RcodeNameError })
+	first.refreshNow("zk.test.")
+	first.Close()
+	restarted := n.resolver(t, store)
+	restarted.refreshNow("zk.test.")
+	c, err := restarted.Dial(t.Context(), "zk.test.:"+port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if seeds, err := restarted.ResolveSeeds(t.Context(), []string{"zk.test.:" + port}); err == nil {
+		t.Errorf("ResolveSeeds = %v, want an error: a last address admits no new server", seeds)
+	}
+	if _, err := restarted.Dial(t.Context(), "zk.test.:0"); !errors.As(err, new(*net.DNSError)) {
+		t.Errorf("the error for a server that has left its last address is %v, want the name's", err)
 	}
 }
 
