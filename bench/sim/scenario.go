@@ -149,6 +149,9 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 	case SlowLeader:
 		w.params.faultsFrom, w.params.faultsUntil = slowLeaderUntil, slowLeaderUntil+time.Second
 		w.params.networkLatency, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
+		if w.writesWaitForLeadersDisk() {
+			w.params.windowBytes, w.params.keepBytes = 1, 0
+		}
 	case StuckPart:
 		w.params.faultsFrom, w.params.faultsUntil = stuckUntil+2*time.Second, stuckUntil+3*time.Second
 		w.params.thinkTime, w.params.localOdds, w.params.readOnlyAfter = 50*time.Millisecond, 0, 0

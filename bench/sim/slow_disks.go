@@ -35,8 +35,11 @@ func verySlowDisk(w *world, n *node, d time.Duration) {
 // that ends.
 const slowLeaderFrom, slowLeaderUntil = 3 * time.Second, 14 * time.Second
 
-// planSlowLeader slows down either the leader's disk or all disks. It checks that leadership moves in the first case,
-// and stays in the second.
+// writesWaitForLeadersDisk reports whether the leaders of this run have no memory for records that their logs lack.
+func (w *world) writesWaitForLeadersDisk() bool { return w.o.Seed%2 == 1 }
+
+// planSlowLeader slows down either the leader's disk or all disks. It checks that leadership moves only in the first case,
+// and only if writes wait for that disk.
 func (w *world) planSlowLeader() {
 	w.at(slowLeaderFrom, func() {
 		all, latency := w.oneIn(2), w.randBetween(400*time.Millisecond, 700*time.Millisecond)
@@ -51,9 +54,9 @@ func (w *world) planSlowLeader() {
 		}
 		term := leader.roleID
 		w.at(slowLeaderUntil, func() {
-			if stayed := leader.leader != nil; all && leader.roleID != term || !all && stayed {
-				w.fail(Liveness, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow",
-					leader, all, stayed)
+			mustMove := !all && w.writesWaitForLeadersDisk()
+			if stayed := leader.leader != nil; !mustMove && leader.roleID != term || mustMove && stayed {
+				w.fail(Liveness, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want %v", leader, all, stayed, !mustMove)
 			}
 			for _, n := range w.nodes {
 				n.disk.fsyncLatency, n.disk.maxFsyncJitter = 0, 0

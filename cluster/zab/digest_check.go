@@ -40,6 +40,7 @@ func (d *digestChecker) onOwnDigest(e OwnDigest, out []Effect) []Effect {
 }
 
 func (d *digestChecker) onDigest(n *learner, m *peermsg.Digest, out []Effect) []Effect {
+	n.applied = max(n.applied, m.Zxid)
 	if d.comparison == nil || m.Zxid != d.comparison.zxid || n.stage != stageServing {
 		return out
 	}

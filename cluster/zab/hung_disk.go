@@ -2,10 +2,9 @@ package zab
 
 import "time"
 
-// The other voters commit without the leader's disk, and the leader then transfers its leadership. But a learner that
-// lags needs that disk, for the log or a snapshot. If the quorum in turn needs that learner, nothing is committed, and there
-// is no successor to choose. The leader then steps down, provided that its own disk is the only one that is late: a hang
-// of all disks causes no election.
+// The other voters commit without the leader's disk: see slow_disk.go. But a learner that lags needs that disk, for the log
+// or a snapshot. If the quorum in turn needs that learner, nothing is committed, and there is no successor to choose. The
+// leader then steps down, provided that its own disk is the only one that is late: a hang of all disks causes no election.
 
 // hungDiskTimeout is how long the leader's disk may hang, if the ensemble waits for nothing else.
 const hungDiskTimeout = 2 * time.Second

@@ -318,18 +318,21 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		return out
 	}
 	for _, id := range slices.Clone(l.joinOrder) {
+		n := l.learners[id]
+		if n == nil {
+			continue
+		}
 		why := ""
-		switch n := l.learners[id]; {
-		case n == nil:
+		switch isLate := n.isLate(l.pipeline.committed, l.now, l.o.SyncTimeout); {
+		case n.observesAheadOfLog(l.now, l.o.SyncTimeout):
 		case n.isSilent(l.now, l.o.SyncTimeout):
 			why = "the follower did not answer in time " + peermsg.LagSuffix
-		case n.isLate(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
+		case isLate && l.quorumServesWithout(n):
 			why = "the follower is too far behind " + peermsg.LagSuffix
 		}
 		if why == "" {
 			continue
 		}
-		n := l.learners[id]
 		leave := &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}
 		if n.link.Delay >= resetDelay {
 			l.lostLeaves[id] = leave

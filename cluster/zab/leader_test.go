@@ -259,16 +259,18 @@ func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	}
 }
 
-// TestLeader_StepsDownWhenItsDiskHangs: the leader steps down if its disk hangs. The others could keep committing, and
-// the records that wait for the disk would use ever more memory.
+// TestLeader_StepsDownWhenItsDiskHangs: the leader steps down if its disk hangs, and the records that wait for the
+// disk have filled the memory.
 func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
 	for now, z := time.Duration(0), wire.MakeZxid(2, 1); now <= 3*time.Second; now, z = now+500*time.Millisecond, z+1 {
-		r.step(submit(1)).step(Flush{Now: now})
-		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z})
+		r.step(submit(1)).step(Flush{Now: now}).acks(r.l.pipeline.lastSealed(), 2, 3)
 		if now <= time.Second {
 			r.step(Logged{z - 1}) // the disk makes progress, so it is slow but not hung
+		}
+		if now == 2*time.Second {
+			r.withoutMemory()
 		}
 		r.step(Tick{Now: now})
 		if over := firstEffect[RoleEnded](r.out) != nil; over != (now > 2*time.Second) {

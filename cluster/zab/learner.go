@@ -55,6 +55,7 @@ type learner struct {
 	promise       epochAck
 	acceptedNext  bool      // the learner has accepted the next epoch during an epoch rollover
 	acked         wire.Zxid // the last zxid that the learner has acknowledged
+	applied       wire.Zxid // the last zxid for which the learner has sent its tree's digest
 
 	syncPoint        wire.Zxid  // the zxid that the learner must have been sent before NewLeader
 	newLeaderEpoch   wire.Epoch // the epoch to send in NewLeader

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"sort"
 	"time"
 
 	"troupe/wire"
@@ -17,8 +18,10 @@ import (
 // Acknowledgements and commit decisions use only the durable zxid, so a crash of a server that was ahead of its log
 // leaves an ordinary lagging server. A reconfiguration is never applied ahead of the log: see batchQueue.applicableZxid.
 //
-// The lag is bounded in bytes by flow control (Options.WindowBytes for a learner, applyBacklogFull for the leader), and
-// in time by Options.SyncTimeout.
+// The lag is bounded in bytes by flow control (Options.WindowBytes for a learner, applyBacklogFull for the leader).
+// Within that bound, a leader keeps its role and an observer its leader, however long their disks stall. Neither could
+// rejoin without its disk, so leaving would only disconnect its clients. A follower that acknowledges nothing for
+// Options.SyncTimeout is dismissed, as in ZooKeeper.
 
 const (
 	// slowAckThreshold is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit, if none of
@@ -30,7 +33,8 @@ const (
 	// earlier write. So leadership moves only towards faster disks, and cannot flap.
 	slowWriteThreshold = 250 * time.Millisecond
 	slowFactor         = 4
-	// slowDiskTimeout is how long consecutive slow writes must have taken before the leader transfers leadership.
+	// slowDiskTimeout is how long consecutive slow writes must have taken before the leader transfers leadership, if writes
+	// wait for its disk.
 	slowDiskTimeout = 5 * time.Second
 )
 
@@ -64,8 +68,8 @@ type ownDiskProgress struct {
 	currentStored bool
 }
 
-// observe takes the pipeline's zxids, and leaves a finding if the disk has been slow for slowDiskTimeout and still is. Such
-// a disk limits the whole ensemble's throughput, through applyBacklogFull.
+// observe takes the pipeline's zxids, and leaves a finding if the disk has been slow for slowDiskTimeout and still is. Under
+// load, such a disk limits the whole ensemble's throughput, through applyBacklogFull.
 func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.Duration) {
 	fresh := appended > m.lastAppended // time only a newly appended batch, because it starts on all disks at once
 	m.lastAppended = appended
@@ -93,6 +97,25 @@ func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.D
 		m.timedBatchEnd = appended
 		m.appendedAt = now
 	}
+}
+
+// writesAwaitOwnLog reports whether writes wait for the leader's log, although a quorum commits without it. That is so when the
+// log lags by more than memory may hold, and when a reconfiguration or an epoch rollover needs it.
+func (p *pipeline) writesAwaitOwnLog() bool {
+	if p.durable >= p.committed {
+		return false
+	}
+	return p.applyBacklogFull() || p.applied < p.committed || len(p.stalled) > 0
+}
+
+// observesAheadOfLog reports whether the learner is an observer whose tree lags by at most limit, whatever its log does.
+// Acknowledgements cannot tell a stalled disk from a slow link or server, but the digests that it sends every second can.
+func (n *learner) observesAheadOfLog(now, limit time.Duration) bool {
+	if n.isVoter || n.applied <= n.acked {
+		return false
+	}
+	oldest := sort.Search(len(n.missing), func(i int) bool { return n.missing[i].zxid > n.applied })
+	return oldest == len(n.missing) || now-n.missing[oldest].at <= limit
 }
 
 // commitAhead sends a QuorumCommit to a learner that has not acknowledged records that are already committed, so that

@@ -23,6 +23,13 @@ func servingThree(t *testing.T, version uint8) *leaderFixture {
 	return r.step(Flush{})
 }
 
+// withoutMemory makes writes wait whenever the leader's log lacks a record.
+func (r *leaderFixture) withoutMemory() *leaderFixture {
+	r.l.o.CacheBytes = 0
+	r.l.o.WindowBytes = 1
+	return r
+}
+
 func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
@@ -96,7 +103,7 @@ func TestQueue_ReconfigIsAppliedOnlyOnceLocallyDurable(t *testing.T) {
 }
 
 // TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower runs a lone writer for 30 s. Each disk syncs all waiting
-// records at once.
+// records at once, and writes wait for the leader's.
 func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
@@ -114,8 +121,7 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 		"only the disk of a follower": {[3]time.Duration{10 * ms, 4000 * ms, 10 * ms}, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := servingThree(t, schema.MaxClusterVersion)
-			r.l.o.SyncTimeout = time.Minute
+			r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
 			var writing [3]wire.Zxid
 			var done [3]time.Duration
 			for now := time.Duration(0); now < 30*time.Second; now += 10 * ms {
@@ -183,7 +189,7 @@ func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 // Timed from the end of the first write, the second would seem to have cost the quorum nothing.
 func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(submit(mediumBatchRecords)).step(Flush{})
-	r.step(Flush{3 * time.Second}).acks(r.l.LastProposed(), 2, 3).step(Logged{wire.MakeZxid(2, 1)})
+	r.step(Flush{3 * time.Second}).acks(r.l.LastProposed(), 2, 3).step(Logged{wire.MakeZxid(2, 1)}).withoutMemory()
 	for now := 3 * time.Second; now < 12*time.Second; now += time.Second / 10 {
 		wantEffect[StepDown](t, r.step(Tick{now}).out, false)
 	}
@@ -191,14 +197,15 @@ func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
 
 // Once a minute, a write takes the leader's disk 300 ms. The seventeenth makes that five seconds.
 func TestLeader_DoesNotCountIdleTimeAsSlow(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
 	for write := 1; write <= 17; write++ {
 		begin := time.Duration(write) * time.Minute
 		end := begin + 300*time.Millisecond
 		r.step(Tick{begin}).step(submit(1)).step(Flush{begin}).acks(r.l.LastProposed(), 2, 3, 4).step(Flush{begin})
-		r.step(Flush{end}).step(Logged{r.l.LastProposed()}).step(Flush{end}).step(Tick{end})
+		r.step(Flush{end}).step(Tick{end})
 		if got, want := firstEffect[StepDown](r.out) != nil, write == 17; got != want {
 			t.Fatalf("after write %d: steps down = %v, want %v", write, got, want)
 		}
+		r.step(Logged{r.l.LastProposed()}).step(Flush{end})
 	}
 }

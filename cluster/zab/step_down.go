@@ -33,7 +33,7 @@ func (l *Leader) decideStepDown() *stepDown {
 	case diskStalledFor >= hungDiskTimeout && l.diskBlocksQuorum():
 		return &stepDown{cause: peermsg.LeaveSlowDisk, reason: "the leader's disk hangs, and the other voters wait for it"}
 
-	case min(diskStalledFor, behindQuorumFor) > l.o.SyncTimeout: // committed records would pile up in memory
+	case min(diskStalledFor, behindQuorumFor) > l.o.SyncTimeout && l.pipeline.writesAwaitOwnLog():
 		return &stepDown{cause: peermsg.LeaveSlowDisk, reason: "the leader's disk has fallen behind the quorum for longer than syncLimit"}
 
 	case l.probeFoundFasterQuorum():
@@ -41,7 +41,7 @@ func (l *Leader) decideStepDown() *stepDown {
 		return &stepDown{cause: peermsg.LeaveSlowLinks, reason: "the leader's links are much slower than those between the other voters",
 			first: []Effect{SlowLinks{from, l.bestLinkRate()}, StepDown{from}}}
 
-	case l.disk.finding != nil && l.Serving() && l.reconfig.change == nil:
+	case l.disk.finding != nil && l.pipeline.writesAwaitOwnLog() && l.Serving() && l.reconfig.change == nil:
 		if best := l.bestSuccessor(); best != nil {
 			report := *l.disk.finding
 			report.To = best.id

@@ -12,7 +12,7 @@ import (
 func TestLeader_GivesTheCauseOfItsStepDown(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	committedWithoutOwnDisk := func(syncTimeout time.Duration) *leaderFixture {
-		r := servingThree(t, schema.MaxClusterVersion)
+		r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
 		r.l.o.SyncTimeout = syncTimeout
 		return r.step(submit(1)).step(Flush{}).acks(z, 2, 3).step(Tick{}).acks(z, 4)
 	}
@@ -48,7 +48,7 @@ func TestLeader_ForgetsAProbeThatEndsAfterTheBacklog(t *testing.T) {
 }
 
 func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
 	r.l.o.SyncTimeout = 4 * time.Second
 	r.step(submit(1)).step(Flush{}).step(Tick{}).step(Tick{3 * time.Second}) // all disks pause
 	r.acks(wire.MakeZxid(2, 1), 2, 3, 4)
@@ -59,7 +59,7 @@ func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
 func TestLeader_WithASlowDiskChoosesTheQuickestVoter(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	for quick, slow := range map[wire.ServerID]wire.ServerID{2: 3, 3: 2} {
-		r := servingThree(t, schema.MaxClusterVersion)
+		r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
 		r.l.o.SyncTimeout = time.Minute
 		r.step(submit(1)).step(Flush{}).acks(z, quick, 4).step(Tick{time.Second / 2}).acks(z, slow).step(Flush{})
 		r.step(Flush{Now: slowDiskTimeout}).step(Tick{slowDiskTimeout})

@@ -35,7 +35,7 @@ func TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled(t *testing.T) {
 }
 
 // TestSlowDisk_LeaderWithStalledWALServesAndStepsDown: a leader whose WAL completes no sync answers its clients, and
-// then transfers leadership.
+// transfers leadership once the records that wait for it have filled their memory.
 func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	s, slow := startForSlowDisk(t)
@@ -49,6 +49,7 @@ func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	s.awaitWrites(20)
 	require.NoError(s.T, s.load.Stop())
 	leading := s.steps()
+	fillLeadersMemory(s, (slow+1)%3)
 	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {
 		if leader, err := s.leader(); err != nil || leader == slow {
 			return fmt.Errorf("leader = server.%d (%v), want another", leader+1, err)
@@ -62,6 +63,17 @@ func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	require.NoError(s.T, s.running[slow].WaitServing(wait.WithTimeout(s.T, waitTimeout)))
 	require.NoError(s.T, s.checkTrees(s.load.RequestLogs(), s.all()...))
 	s.simulateLosses(powerLossPlan{from: from, after: []int{leading}, check: s.recoversWith(slow)})
+}
+
+// fillLeadersMemory writes more through server i than a leader keeps for its log. The last writes wait for the next leader.
+func fillLeadersMemory(s *site, i int) {
+	conn, err := client.Dial(wait.WithTimeout(s.T, waitTimeout), client.Options{Servers: []string{s.addr(i)}, SessionTimeout: waitTimeout})
+	require.NoError(s.T, err)
+	defer conn.Abandon()
+	for range 24 {
+		_, err = conn.Set(wait.WithTimeout(s.T, waitTimeout), "/ahead", make([]byte, 1_000_000), client.AnyVersion)
+		require.NoError(s.T, err)
+	}
 }
 
 // startForSlowDisk starts three servers, and returns their leader.
