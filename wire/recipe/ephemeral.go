@@ -104,11 +104,23 @@ type cleanup struct {
 	err  error
 }
 
+// removalTimeout is how long a removal first waits before it tries another server. A partitioned server keeps its clients
+// for syncLimit, and answers their pings. The time outlasts the replacement of a silent leader.
+const removalTimeout = 1250 * time.Millisecond
+
 func (c *Client) startCleanup(remove func(context.Context, *connection) error) *cleanup {
 	u := &cleanup{done: make(chan struct{})}
 	go func() {
 		defer close(u.done)
-		u.err = c.retry(c.lifetime, func(conn *connection) error { return remove(c.lifetime, conn) })
+		limit := removalTimeout
+		u.err = c.retry(c.lifetime, func(conn *connection) error {
+			began := time.Now()
+			err := conn.dropIfSlower(limit, func() error { return remove(c.lifetime, conn) })
+			if time.Since(began) >= limit {
+				limit *= 2 // all servers may be that slow
+			}
+			return err
+		})
 	}()
 	return u
 }

@@ -174,7 +174,7 @@ func (l *lockCommand) timeoutError(reason error) error {
 
 // release releases the lock, and ends the session.
 func release(client *recipe.Client, lock *recipe.Lock) error {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout+time.Second) // with time to leave a partitioned server
 	defer cancel()
 	err := lock.Unlock(ctx) // unlike Close, this waits for a connection
 	_ = client.Close(ctx)   // a session that holds nothing may as well expire
