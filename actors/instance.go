@@ -119,6 +119,9 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
 			FourLetterWords: o.Words(&own, registry), State: published, Metrics: registry, Log: o.Log, Events: o.Events, Connections: &in.stalls.connections,
 			MaxLeaderWait: o.MaxLeaderWait}}
+	if o.World != nil {
+		r.gateway.HoldsReads = o.World.HoldsReads
+	}
 	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
 	runningServers.serverStarted()
 	in.root, err = in.system.Root.SpawnNamed(props, "server")

@@ -14,6 +14,7 @@ type TestControl struct {
 	offset       atomic.Int64                  // how far the wall clock is ahead, in nanoseconds
 	resumed      atomic.Pointer[chan struct{}] // closed when the actors resume; nil while they run
 	messagesSent atomic.Int64                  // number of messages between actors
+	holdsReads   atomic.Bool
 }
 
 // testControlID is the key under which an actor system keeps its TestControl.
@@ -43,6 +44,12 @@ func (w *TestControl) Resume() {
 		close(*held)
 	}
 }
+
+// HoldReads sets whether clients' reads wait for the next leader.
+func (w *TestControl) HoldReads(hold bool) { w.holdsReads.Store(hold) }
+
+// HoldsReads reports what HoldReads has set.
+func (w *TestControl) HoldsReads() bool { return w.holdsReads.Load() }
 
 // CountMessage records that a message was sent to an actor.
 func (w *TestControl) CountMessage() {

@@ -30,6 +30,7 @@ type conn struct {
 	answeredAt      time.Duration            // for the checker: when the client was last sent anything
 	earlierWrites   int                      // for the checker: the client's counter when it connected
 	leaderLostAt    time.Duration            // for the checker: when the server lost its leader, as far as the connection has been told
+	isInterrupted   bool                     // for the checker: no leader has taken the connection's writes since leaderLostAt
 	mayBeTurnedAway bool                     // for the checker: the server's tree is being replaced, or may be wrong
 	resubmissions   int
 	closed          bool
@@ -181,6 +182,8 @@ func (c *conn) performEffects(effects []connection.Effect) {
 			c.schedule(new(time.Duration), f.Timeout, func() { c.performEffects(c.LeaderWaitElapsed(f.TimerID, nil)) })
 		case connection.FlushAndClose:
 			c.close(f.CloseReason)
+		case connection.CloseSocket:
+			c.closeSocket(f.CloseReason)
 		case connection.CloseNow:
 			c.close(f.CloseReason)
 		}
@@ -205,6 +208,7 @@ func (c *conn) onCaughtUp(m *responder.CaughtUp) {
 		effects = c.node.w.o.PlantedBug.alterResubmission(effects)
 	}
 	c.performEffects(effects)
+	c.isInterrupted = c.isInterrupted && (!c.IsServing() || c.HasUnansweredWrites())
 }
 
 // fromResponder delivers a message from the tree's request processor to the connection, after a simulated delay between
@@ -229,6 +233,7 @@ func (c *conn) fromResponder(m any) {
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
+			c.isInterrupted = c.isInterrupted && (!c.IsServing() || m.AnsweredWrites == 0)
 			c.OnWritesAnswered(c.node.w.o.PlantedBug.answeredWrites(c, m.AnsweredWrites))
 			c.performEffects(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
@@ -247,14 +252,18 @@ func (c *conn) fromResponder(m any) {
 
 // leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
 // found a leader.
-func (c *conn) leaderLost() { c.tellLeaderLost(c.node.w.now) }
+func (c *conn) leaderLost(frozenFor time.Duration) { c.tellLeaderLost(c.node.w.now, frozenFor) }
 
-func (c *conn) tellLeaderLost(at time.Duration) {
-	if c.node.isStuck(gatewayPart, func() { c.tellLeaderLost(at) }) {
+func (c *conn) tellLeaderLost(at, frozenFor time.Duration) {
+	if c.node.isStuck(gatewayPart, func() { c.tellLeaderLost(at, frozenFor) }) {
 		return
 	}
 	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
-		c.leaderLostAt = at
+		if !c.isInterrupted || at-frozenFor < c.leaderLostAt {
+			c.leaderLostAt = at - frozenFor
+		}
+		c.isInterrupted = c.State() >= connection.Serving
+		c.NoteInterruption(c.clock().Add(-frozenFor))
 		c.performEffects(c.LeaderLost(c.clock(), nil))
 	})
 }
@@ -274,15 +283,20 @@ func (c *conn) leaderFound(term int) {
 
 // close ends the connection from the server's side.
 func (c *conn) close(end *connection.CloseReason) {
+	c.closeSocket(end)
+	c.closed = true
+	c.node.responder.Detach(c.connID)
+	c.node.conns = slices.DeleteFunc(slices.Clone(c.node.conns), func(x *conn) bool { return x == c })
+}
+
+// closeSocket disconnects the client.
+func (c *conn) closeSocket(end *connection.CloseReason) {
 	why := "by the client"
 	if end != nil {
 		why = string(end.Reason)
 		c.checkDisconnection(end.Reason)
 	}
 	c.node.tracef("client %d: %s", c.client.id, why)
-	c.closed = true
-	c.node.responder.Detach(c.connID)
-	c.node.conns = slices.DeleteFunc(slices.Clone(c.node.conns), func(x *conn) bool { return x == c })
 	c.toClientDo(func() { c.client.onClosed(why) })
 }
 

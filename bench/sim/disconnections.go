@@ -55,6 +55,8 @@ func (c *conn) mayDisconnect(why connection.Reason) bool {
 		return true
 	case why == connection.NoLeader:
 		return waited >= min(p.syncTimeout, c.Timeout()/2-p.peerTimeout)
+	case why == connection.OutOfTouch:
+		return waited >= p.syncTimeout
 	case why == connection.CannotRejoin:
 		return c.mayBeTurnedAway || waited >= 3*p.peerTimeout
 	case why == connection.WriteOutcomeUnknown, why == connection.LostLeader:

@@ -23,6 +23,7 @@ func (n *node) clock() time.Time { return time.Unix(0, int64(n.now())) }
 
 // enforceLeases disconnects the clients whose leases have expired, as a real server's stall monitor does.
 func (n *node) enforceLeases() {
+	n.freezes.Tick(n.clock())
 	for _, c := range n.conns {
 		if expired, _ := c.Lease().Check(n.clock()); expired {
 			n.w.result.ExpiredLeases++

@@ -44,6 +44,7 @@ func (n *node) startServing() {
 		}
 		n.recordTrust()
 		n.trackPendingLeave()
+		n.freezes.Take(n.clock())
 		for _, c := range n.conns {
 			c.leaderFound(term)
 		}

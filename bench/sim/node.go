@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/election"
@@ -77,6 +78,7 @@ type node struct {
 	roleID         int // incremented with each role; events for an earlier role are dropped
 	roleBeganAt    time.Duration
 	clientWait     lifecycle.ClientWait
+	freezes        connection.FreezeMeter
 	leaderID       wire.ServerID
 	leader         *zab.Leader
 	follower       *zab.Follower
@@ -242,6 +244,7 @@ func (n *node) startProcess() {
 	n.streams = make(map[wire.ServerID]*stream)
 	n.machine = lifecycle.New(n.options())
 	n.clientWait = lifecycle.ClientWait{PeerTimeout: n.w.params.peerTimeout}
+	n.freezes = connection.FreezeMeter{Limits: n.connLimits()}
 	n.deadlines = nil
 	n.ledEpoch = 0
 	n.clients, n.upgradedOffline = sessions.NewClients(0, false), nil

@@ -232,9 +232,10 @@ func (n *node) endRole(o zab.RoleEnded) {
 
 // Suspend implements lifecycle.Host. Clients stay connected, and their connections learn that the leader is lost.
 func (n *node) Suspend() {
+	frozenFor := n.freezes.Take(n.clock())
 	for _, c := range n.conns {
 		if n.serving && !c.readOnly {
-			c.leaderLost()
+			c.leaderLost(frozenFor)
 		}
 	}
 	n.serving = false

@@ -62,7 +62,7 @@ func (n *node) EndReadOnlyMode() {
 	}
 	for _, c := range n.conns {
 		if c.readOnly {
-			c.leaderLost()
+			c.leaderLost(0)
 		}
 	}
 }

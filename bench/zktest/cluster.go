@@ -182,6 +182,20 @@ func (c *Cluster) awaitSync() {
 	})
 }
 
+// holdReadsWithoutQuorum makes reads wait while a quorum is killed. In production a server goes on answering them for a while,
+// but ZooKeeper does not, and tests kill a quorum to see what their application does without an answer.
+func (c *Cluster) holdReadsWithoutQuorum(starting *Server) {
+	running := 0
+	for _, s := range c.Servers {
+		if s == starting || s.instance.Load() != nil {
+			running++
+		}
+	}
+	for _, s := range c.Servers {
+		s.world.HoldReads(2*running <= len(c.Servers))
+	}
+}
+
 // reachable returns the servers that are up and not partitioned, or none if they are not a quorum.
 func (c *Cluster) reachable() (some []*instance) {
 	for _, s := range c.Servers {

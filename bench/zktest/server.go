@@ -86,7 +86,8 @@ func (s *Server) Addr() string { return net.JoinHostPort("127.0.0.1", strconv.It
 // Port returns the server's client port.
 func (s *Server) Port() int { return s.config.ClientPort }
 
-// Kill stops the server as kill -9 does. Its acknowledged writes survive until Restore.
+// Kill stops the server as kill -9 does. Its acknowledged writes survive until Restore. Once the other servers are no
+// majority, they answer no read either, as on ZooKeeper.
 func (s *Server) Kill() {
 	s.cluster.t.Helper()
 	r := s.instance.Load()
@@ -100,6 +101,7 @@ func (s *Server) Kill() {
 		s.cluster.t.Fatalf("zktest: %v", err)
 	}
 	s.disk = left
+	s.cluster.holdReadsWithoutQuorum(nil)
 	if !s.cut.Load() {
 		s.cluster.network.heal(s.config.MyID)
 	}
@@ -129,6 +131,7 @@ func (s *Server) Restore() {
 	s.world.Resume()
 	s.paused.Store(false)
 	if s.instance.Load() == nil {
+		s.cluster.holdReadsWithoutQuorum(s) // before a leader can be elected
 		if err := s.start(); err != nil {
 			s.cluster.t.Fatalf("zktest: %v", err)
 		}

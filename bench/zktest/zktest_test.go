@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"troupe/actors/actortest/clienttest"
+	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -173,6 +176,33 @@ func TestCutOff_DisconnectsClientsSoonUnlessTheTestSetsSyncLimit(t *testing.T) {
 	wait.Until(t, "the client is disconnected", cutOff("tickTime=20000"))
 	if withLimit() {
 		t.Error("the client was disconnected before syncLimit")
+	}
+}
+
+func TestKill_OfAQuorumEndsReadsUntilItIsRestored(t *testing.T) {
+	t.Parallel()
+	for name, onLeader := range map[string]bool{"the leader survives": true, "a follower survives": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ensemble := zktest.Ensemble(t, 3, zktest.Config("tickTime=20000", "syncLimit=50")) // it keeps its clients
+			leader := ensemble.Leader()
+			i := slices.IndexFunc(ensemble.Servers, func(s *zktest.Server) bool { return (s == leader) == onLeader })
+			conn := clienttest.Dial(t, client.Options{Servers: []string{ensemble.Servers[i].Addr()}, SessionTimeout: time.Hour})
+			read := func(ctx context.Context) error {
+				_, _, err := conn.Get(ctx, "/", false)
+				return err
+			}
+			ensemble.Servers[(i+1)%3].Kill()
+			require.NoError(t, read(wait.Context(t)))
+			ensemble.Servers[(i+2)%3].Kill()
+			briefly, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			defer cancel()
+			if read(briefly) == nil {
+				t.Error("a server has answered a read after its quorum was killed")
+			}
+			ensemble.Servers[(i+1)%3].Restore()
+			require.NoError(t, read(wait.Context(t)))
+		})
 	}
 }
 

@@ -61,6 +61,9 @@ func (l *Lease) Start(timeout time.Duration, sentAt time.Time) {
 	l.renewedAt = sentAt
 }
 
+// Release ends the lease of a connection that has no client any more, so that Check reports nothing.
+func (l *Lease) Release() { l.Start(0, time.Time{}) }
+
 func (l *Lease) end() time.Time { return l.renewedAt.Add(LeaseTime(l.timeout)) }
 
 // Renew handles the acknowledgement of a touch. It does not revive an expired lease, because the leader also

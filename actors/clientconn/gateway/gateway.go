@@ -20,6 +20,7 @@ import (
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
@@ -30,6 +31,9 @@ import (
 
 // maxOutstandingPerConn is the maximum number of outstanding operations per connection.
 const maxOutstandingPerConn = 512
+
+// freezeTickInterval is the precision with which a freeze is measured.
+const freezeTickInterval = 2 * coalesce.Grid
 
 // Reasons why the gateway refuses or disconnects clients.
 const (
@@ -78,6 +82,8 @@ type (
 	// acceptBarrier is a barrier from the accept goroutine: the actor closes the channel once it has handled all earlier
 	// connections.
 	acceptBarrier chan struct{}
+	// freezeTick is the timer message by which the gateway notices that its process has been frozen.
+	freezeTick struct{}
 	// listenerFailed reports a fatal accept error. Sent by the accept goroutine.
 	listenerFailed struct{ err error }
 )
@@ -95,6 +101,7 @@ type Options struct {
 	Log             zerolog.Logger
 	Events          *event.Bus
 	MaxLeaderWait   time.Duration // 0 means syncLimit ticks
+	HoldsReads      func() bool   // see connection.Limits
 	Connections     *Connections  // may be nil
 	OnListenerError func(error)   // called when a listener has failed, after which the process has to end
 }
@@ -112,6 +119,9 @@ type Gateway struct {
 	next      watch.ConnID
 	overflow  overflowQueue
 	sessions  map[string]*client // connections by the id of their actor's PID
+
+	freezes     connection.FreezeMeter
+	freezeTimer *time.Timer // nil on a standalone server
 }
 
 // New returns the actor.
@@ -122,9 +132,10 @@ func New(o Options) *Gateway {
 	}
 	g := &Gateway{o: o, limits: newLimits(cfg.MaxClientCnxns, cfg.MaxCnxns, MaxClientSockets(cfg)),
 		silent: silentConns{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
+	syncLimit := time.Duration(cfg.SyncLimit) * cfg.TickTime
 	g.settings = &session.Settings{
 		Limits: connection.Limits{
-			MaxLeaderWait: cmp.Or(o.MaxLeaderWait, time.Duration(cfg.SyncLimit)*cfg.TickTime), PeerTimeout: cfg.PeerTimeout,
+			MaxLeaderWait: cmp.Or(o.MaxLeaderWait, syncLimit), SyncLimit: syncLimit, PeerTimeout: cfg.PeerTimeout, HoldsReads: o.HoldsReads,
 			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
 			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
@@ -134,6 +145,7 @@ func New(o Options) *Gateway {
 		Auth: authenticator(cfg, o.Log), FourLetterWords: o.FourLetterWords,
 		Metrics: o.Metrics, Log: o.Log, Events: o.Events, DisconnectLog: disconnects.New(o.Events, o.Log).WithTraces(&o.Metrics.Traces),
 	}
+	g.freezes.Limits = &g.settings.Limits
 	g.props = supervise.GroupProps(o.Log, "session", &o.Connections.Sessions, func() actor.Actor { return g.spawning })
 	return g
 }
@@ -153,6 +165,7 @@ func (g *Gateway) Receive(c actor.Context) {
 		g.onAcceptInProcess(c, m)
 	case *Serve:
 		g.serve = m
+		g.freezes.Take(time.Now()) // earlier freezes do not concern this leader
 		if m.Service != connection.ServeAll {
 			break
 		}
@@ -169,9 +182,13 @@ func (g *Gateway) Receive(c actor.Context) {
 	case *LeaderLost:
 		g.o.Metrics.Expiries.LeaderLost()
 		g.serve = nil
+		lost := &session.LeaderLost{FrozenFor: g.freezes.Take(time.Now())}
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.LeaderLost{})
+			c.Send(s.pid, lost)
 		}
+	case freezeTick:
+		g.freezes.Tick(time.Now())
+		g.freezeTimer.Reset(coalesce.Next(freezeTickInterval))
 	case *StopServing:
 		g.o.Metrics.Expiries.LeaderLost()
 		g.serve = nil
@@ -198,7 +215,14 @@ func (g *Gateway) Receive(c actor.Context) {
 		g.o.Connections.Sessions.Register(c, "session")
 		g.o.Admission.Start()
 		g.open(c)
+		if g.settings.Leases {
+			self, root := c.Self(), c.ActorSystem().Root
+			g.freezeTimer = time.AfterFunc(coalesce.Next(freezeTickInterval), func() { root.Send(self, freezeTick{}) })
+		}
 	case *actor.Stopping:
+		if g.freezeTimer != nil {
+			g.freezeTimer.Stop()
+		}
 		for _, ln := range g.listeners {
 			_ = ln.Close() // closing the listener ends the accept goroutine
 		}

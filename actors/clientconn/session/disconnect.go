@@ -197,6 +197,15 @@ func (s *Session) closeAndDetach(c actor.Context) {
 	if s.o.Tree != nil {
 		c.Send(s.o.Tree, &tree.Detach{Conn: s.o.ID})
 	}
+	s.closeSocket()
+}
+
+// closeSocket closes the socket and logs the reason, unless it has done so before.
+func (s *Session) closeSocket() {
+	if s.isSocketClosed {
+		return
+	}
+	s.isSocketClosed = true
 	s.window.Shut()
 	s.o.ReleaseSlot()
 	if s.in != nil {

@@ -81,3 +81,15 @@ func TestSession_KeepsAClientAliveThatGetsEventsWhileItWaitsForAReply(t *testing
 		readFrame(t, client)
 	})
 }
+
+// Rust's crate zookeeper counts the time until its next ping from the reply.
+func TestSession_ADelayedReplyIsASignOfLife(t *testing.T) {
+	t.Parallel()
+	client, asked, tell := resumed(t)
+	readFrame(t, client)
+	write(t, client, setDataFrame(1))
+	must[*sessions.Submit](t, asked)
+	time.Sleep(sessions.TouchInterval(time.Hour)) // the delay
+	tell(deliverReplies(1))
+	must[*sessions.Touch](t, asked)
+}

@@ -71,10 +71,11 @@ func (r *reader) acquireCredits(n int) bool {
 	})
 }
 
-// keepWaitingClientAlive is called after a delivery. A client of the C library that waits for more replies sends no pings,
-// and takes each delivery as a sign that its session is alive.
+// keepWaitingClientAlive is called after a delivery to a client that has waited for a reply. Libraries take a delivery as a
+// sign that their session is alive. The C library sends no pings while it waits for more replies, and Rust's crate zookeeper
+// sends its next ping two thirds of a timeout after a reply, however late that was.
 func (s *Session) keepWaitingClientAlive(do []connection.Effect) []connection.Effect {
-	if len(s.outstanding) == 0 || s.out.draining {
+	if s.out.draining {
 		return do
 	}
 	return s.conn.KeepAlive(time.Now(), do)

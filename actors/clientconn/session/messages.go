@@ -44,8 +44,8 @@ type (
 type (
 	// Close closes the connection at once.
 	Close struct{ Reason error }
-	// LeaderLost reports that the server has lost its leader.
-	LeaderLost struct{}
+	// LeaderLost reports that the server has lost its leader. FrozenFor is how long it was frozen before it noticed.
+	LeaderLost struct{ FrozenFor time.Duration }
 	// TurnAway closes the connection if it waits for a leader.
 	TurnAway struct{}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.

@@ -67,6 +67,7 @@ func (s *Session) onPingOverdue(c actor.Context) {
 		if !s.write(c, e.Bytes()) {
 			return
 		}
+		s.performActions(c, s.keepWaitingClientAlive(nil))
 	}
 	if p.unanswered > 0 {
 		s.startPingTimer(c, s.untilReplyDue())

@@ -196,8 +196,8 @@ func (s *Session) write(c actor.Context, b []byte, ends ...int) bool {
 // transmit is the only way to the client's socket, so nothing reaches a client past its lease. Any byte, also of a watch
 // event, would tell the client's library that its session is alive. transmit returns false if it has closed the connection.
 func (s *Session) transmit(c actor.Context, bytes int, write func() error) (ok bool) {
-	if s.readErr != nil {
-		return true // discard the output: the client has closed the connection
+	if s.readErr != nil || s.isSocketClosed {
+		return true // discard the output: the client is gone
 	}
 	if do, allowed := s.conn.BeforeSend(time.Now(), nil); !allowed {
 		s.performActions(c, do)

@@ -101,6 +101,7 @@ type Session struct {
 	awaitsTurn           bool           // the actor waits for the fair scheduler's writeTurn
 	skipsDryRun          bool           // the last large write succeeded, so the next is proposed without a pre-check
 	createsSession       bool           // the client has asked for a new session
+	isSocketClosed       bool
 	usage                connUsage
 	connectGrant         admission.Grant // the admission grant of the connect request
 	pings                pingTracker
@@ -145,8 +146,12 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.onFrames(c, m, do)
 	case *responder.Deliver:
 		s.conn.OnWritesAnswered(m.AnsweredWrites)
+		wasWaiting := len(s.outstanding) > 0
 		s.deliver(c, m)
-		do = s.keepWaitingClientAlive(s.conn.OnSyncsAnswered(m.AnsweredSyncs, do))
+		do = s.conn.OnSyncsAnswered(m.AnsweredSyncs, do)
+		if wasWaiting {
+			do = s.keepWaitingClientAlive(do)
+		}
 	case *actor.Started:
 		s.onStarted(c)
 	case *ClientAlive:
@@ -251,6 +256,9 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 			s.dropOutstanding(int(f))
 		case connection.FlushAndClose:
 			s.closeAfterFlush(c, s.closeError(f.CloseReason))
+		case connection.CloseSocket:
+			s.setCloseReason(s.closeError(f.CloseReason))
+			s.closeSocket()
 		case connection.CloseNow:
 			s.stop(c, s.closeError(f.CloseReason))
 		default:
@@ -346,7 +354,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 	case *TurnAway:
 		return s.conn.TurnAway(do)
 	case *LeaderLost:
-		return s.onLeaderLost(c, do)
+		return s.onLeaderLost(c, m, do)
 	case *LeaderFound:
 		s.o.Tree, s.o.Role, s.o.ServiceLevel = m.Tree, m.Role, connection.ServeAll
 		s.conn.SetLeader(m.Leader)
@@ -355,7 +363,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 	return do
 }
 
-func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {
+func (s *Session) onLeaderLost(c actor.Context, m *LeaderLost, do []connection.Effect) []connection.Effect {
 	s.o.Role = nil
 	s.lifecycle.lostLeader = true
 	switch s.state {
@@ -368,5 +376,7 @@ func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connec
 		s.releaseCapacity()
 		return do
 	}
-	return s.conn.LeaderLost(time.Now(), do)
+	now := time.Now()
+	s.conn.NoteInterruption(now.Add(-m.FrozenFor))
+	return s.conn.LeaderLost(now, do)
 }

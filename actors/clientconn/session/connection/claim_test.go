@@ -80,3 +80,15 @@ func TestClaim_ALocalSessionOfAnotherServerIsAbandonedBeforeItsClientIsTold(t *t
 	r.expect("order 0", "recheck 32768")
 	refused(7).expect("recheck 7") // an expired global session costs no record
 }
+
+// The servers issue passwords of exactly wire.PasswordSize bytes. A longer one is nobody's, and would only fill the log.
+func TestClaim_ALocalSessionIsAbandonedOnlyForAPasswordOfTheRealSize(t *testing.T) {
+	for size, want := range map[int][]string{wire.PasswordSize: {"order 0", "recheck 32768"}, wire.PasswordSize + 1: {"recheck 32768"}} {
+		r := reconnecting(t, 1<<15, true, sessions.LeaderInfo{})
+		r.limits.LocalSessions = true
+		r.connectRequest.Password = make([]byte, size)
+		r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, nil)
+		r.do = r.OnSessionRefused(nil)
+		r.expect(want...)
+	}
+}

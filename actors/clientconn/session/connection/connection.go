@@ -43,6 +43,7 @@ const (
 type Limits struct {
 	MinSessionTimeout, MaxSessionTimeout time.Duration // bounds of the session timeout
 	MaxLeaderWait                        time.Duration // how long a client with a long session timeout waits for a leader (syncLimit)
+	SyncLimit                            time.Duration // the time of syncLimit ticks; only a test server has a shorter MaxLeaderWait
 	PeerTimeout                          time.Duration // how long it takes to notice the loss of the leader
 	// RequiredAuthSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
 	// authentication is optional.
@@ -52,6 +53,8 @@ type Limits struct {
 	LocalSessions, UpgradeSessions bool
 	// LinearizableReads makes each read wait for a sync that began after the read arrived.
 	LinearizableReads bool
+	// HoldsReads reports whether reads must wait for the next leader. Only a test server has it.
+	HoldsReads func() bool
 }
 
 // Conn is the state machine of one client connection.
@@ -75,6 +78,7 @@ type Conn struct {
 	isKeeperClient bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
 	keeperFlag     bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
 	endReason      *CloseReason // why the connection ends, in the state Ending
+	orphanedClose  *Frame       // the closeSession that outlives the socket: see hangup.go
 
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
@@ -85,6 +89,7 @@ type Conn struct {
 	round          int  // counts the changes of leaderState, so that stale timers and answers are ignored
 	reliesOnLeader bool // the session was resumed without a claim, and the barrier is still pending
 	writes         unansweredWrites
+	interruptedAt  time.Time // since when no leader has taken the connection's writes; zero while one does
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.
@@ -304,16 +309,6 @@ func (c *Conn) Expire(do []Effect) []Effect {
 	// The highest generation lets the record pass even if the client has resumed the session meanwhile.
 	end := sessions.NewInternalRecord(c.session, math.MaxUint64, &wire.CloseSession{})
 	return append(do, &sessions.Submit{Requests: []schema.Record{end}})
-}
-
-// OnClientClosed handles the end of the client's side of the connection. Requests that wait here are still carried out:
-// the client may have closed its session without waiting for an answer.
-func (c *Conn) OnClientClosed(do []Effect) []Effect {
-	if c.IsServing() && (len(c.queue) > 0 || c.inDryRun()) {
-		c.state = ClientClosed
-		return do
-	}
-	return c.stop(c.endReason, do) // the close reason is nil unless an earlier request had already ended the connection
 }
 
 // closeAfterFlush closes the connection once all output has been sent.

@@ -100,6 +100,8 @@ func show(f Effect) string {
 		return fmt.Sprintf("try %d", f.Record.Cxid)
 	case FlushAndClose:
 		return "finish: " + reason(f.CloseReason)
+	case CloseSocket:
+		return "close the socket: " + reason(f.CloseReason)
 	case CloseNow:
 		return "stop: " + reason(f.CloseReason)
 	}
@@ -271,7 +273,7 @@ func TestConn_HangUpStillExecutesQueuedRequests(t *testing.T) {
 	r.ask(1, sync, write, large, closeLocal)
 	r.do = r.OnClientClosed(r.do)
 	r.do = r.OnSyncsAnswered(1, r.do)
-	r.expect("sync 1", "order 2", "try 3")
+	r.expect("sync 1", socketClosed, "order 2", "try 3")
 	r.do = r.DryRunPassed(r.do)
 	r.do = r.OnSessionEnded(&responder.Ended{}, r.do)
 	r.expect("order 3", "order 4", "finish: by the client")

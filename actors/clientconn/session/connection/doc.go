@@ -6,7 +6,8 @@
 //
 //	Serving --client hangs up with requests queued--> ClientClosed --> Ended
 //
-// A connection with a session outlives the loss of the leader (failover.go), and resubmits its writes (resubmit.go):
+// A connection with a session outlives the loss of the leader (failover.go), and resubmits its writes (resubmit.go).
+// It does so for a limited time (interruption.go), except for a closeSession, which also outlives the socket (hangup.go):
 //
 //	hasLeader --leader lost--> awaitingLeader --leader found--> catchingUp --caught up--> hasLeader
 //

@@ -25,6 +25,7 @@ import (
 //	DelayAuthReply                   start a timer (AuthDelayElapsed)
 //	DroppedRequests                  forget the last requests, which get no answer
 //	FlushAndClose                    end the connection when everything that was written has been sent
+//	CloseSocket                      close the socket, but go on with the connection, and discard its output
 //	CloseNow                         end the connection at once
 type Effect any
 
@@ -48,6 +49,8 @@ type (
 	DroppedRequests int
 	// FlushAndClose ends the connection once everything that was written has been sent.
 	FlushAndClose struct{ *CloseReason }
+	// CloseSocket disconnects the client. The connection goes on until its closeSession is carried out.
+	CloseSocket struct{ *CloseReason }
 	// CloseNow ends the connection at once.
 	CloseNow struct{ *CloseReason }
 )

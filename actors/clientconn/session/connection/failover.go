@@ -28,17 +28,25 @@ func (c *Conn) LeaderLost(now time.Time, do []Effect) []Effect {
 		return c.stop(closeWithReason(NotServing), do)
 	case c.state < Serving:
 		return c.stop(closeWithReason(LostLeader), do)
-	case c.state == ClientClosed:
+	case c.state == ClientClosed && !c.isOrphan():
 		return c.stop(nil, do)
 	case c.leaderState == awaitingLeader:
 		return do
 	}
 	c.leaderState = awaitingLeader
 	c.round++
+	c.NoteInterruption(now)
+	left := c.interruptionLeft(now)
+	switch {
+	case c.isOrphan():
+		return do
+	case left < 0:
+		return c.disconnect(closeWithReason(OutOfTouch), do)
+	}
 	if !c.writes.areAllRetained() { // the tree may have answered them already
 		do = append(do, CatchUp{Round: c.round})
 	}
-	return append(do, WaitForLeader{TimerID: c.round, Timeout: c.leaderWait(now)})
+	return append(do, WaitForLeader{TimerID: c.round, Timeout: min(c.leaderWait(now), left)})
 }
 
 // leaderWait returns how long this client waits for a leader before it is disconnected. In case only this server is
@@ -75,7 +83,7 @@ func (c *Conn) stopWaiting(why Reason, do []Effect) []Effect {
 	if c.leaderState != awaitingLeader || c.state == Ended {
 		return do
 	}
-	return c.stop(closeWithReason(why), do)
+	return c.disconnect(closeWithReason(why), do)
 }
 
 // LeaderFound begins to resume the connection under a leader. Even without unanswered writes, the connection first waits
@@ -96,7 +104,6 @@ func (c *Conn) LeaderFound(do []Effect) []Effect {
 // OnCaughtUp handles the answer to a CatchUp. With a leader, it sends the unanswered requests again, and then those that have
 // waited.
 func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
-	hasRequests := c.writes.count > 0 || len(c.queue) > 0
 	switch {
 	case round != c.round, c.state == Ended:
 		return do
@@ -104,11 +111,15 @@ func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
 		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
 	case c.leaderState != catchingUp:
 		return do
-	case hasRequests && c.HasLeaseExpired(now): // the client would get no reply, and has probably given up
-		return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do)
-	case hasRequests && c.isLocalSession && now.Sub(c.lastFrameAt) >= sessions.LeaseTime(c.timeout):
-		// A local session has no lease. Its client may have expired it by itself, and have gone on with a new session.
-		return c.stop(closeWithReason(ClientSilent, "timeout", c.timeout.String()), do)
+	}
+	if why := c.whyTooLate(now); why != nil {
+		do = c.disconnect(why, do)
+	}
+	switch {
+	case c.state == Ended:
+		return do
+	case c.isOrphan():
+		return c.resubmitCloseSession(do)
 	}
 	c.leaderState = hasLeader
 	do = c.resubmit(do)
@@ -118,7 +129,27 @@ func (c *Conn) OnCaughtUp(round int, now time.Time, do []Effect) []Effect {
 	for _, p := range c.pending {
 		do = append(do, p)
 	}
-	return c.routeQueued(do)
+	do = c.routeQueued(do)
+	if c.writes.count == 0 {
+		c.interruptedAt = time.Time{}
+	}
+	return do
+}
+
+// whyTooLate returns why the requests that have waited for a leader must not be sent any more, or nil.
+func (c *Conn) whyTooLate(now time.Time) *CloseReason {
+	switch {
+	case c.writes.count == 0 && len(c.queue) == 0 && !c.inDryRun():
+		return nil
+	case c.HasLeaseExpired(now): // the client would get no reply, and has probably given up
+		return closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String())
+	case c.isLocalSession && now.Sub(c.lastFrameAt) >= sessions.LeaseTime(c.timeout):
+		// A local session has no lease. Its client may have expired it by itself, and have gone on with a new session.
+		return closeWithReason(ClientSilent, "timeout", c.timeout.String())
+	case c.interruptionLeft(now) < 0:
+		return closeWithReason(OutOfTouch)
+	}
+	return nil
 }
 
 // OnSyncsAnswered records answered syncs and dry runs, and routes the requests that waited for them.

@@ -82,7 +82,7 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 		c.queue = nil
 		do = c.advance(all, do)
 	}
-	if c.state == ClientClosed && len(c.pending) == 0 {
+	if c.state == ClientClosed && len(c.pending) == 0 && !c.isOrphan() {
 		return c.stop(nil, do)
 	}
 	return do
@@ -126,6 +126,9 @@ func (c *Conn) mustWait(f *Frame) bool {
 		return true
 	}
 	if c.leaderState != hasLeader && c.needsLeader(f) {
+		return true
+	}
+	if c.limits.HoldsReads != nil && c.limits.HoldsReads() && !c.readOnly && f.Op != wire.OpPing {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())

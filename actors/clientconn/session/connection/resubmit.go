@@ -2,6 +2,7 @@ package connection
 
 import (
 	"slices"
+	"time"
 
 	"troupe/cluster/sessions"
 	"troupe/wire"
@@ -16,7 +17,7 @@ import (
 // leader drops what a server has sent before it rejoined, and orders the barrier behind what it has accepted. So a write
 // that is unanswered after the barrier will never be committed, and neither will the connection's later writes.
 //
-// No write is applied late: see claim.go.
+// No write is applied late: see claim.go for its own session, and interruption.go for others.
 
 // unansweredWrites are the writes that a connection has submitted, and that the tree has not applied.
 type unansweredWrites struct {
@@ -89,7 +90,11 @@ func (c *Conn) HasUnansweredWrites() bool { return c.writes.count > 0 }
 
 // OnWritesAnswered releases the oldest n unanswered writes, which the tree has applied.
 func (c *Conn) OnWritesAnswered(n int) {
-	if n > 0 {
-		c.writes.remove(n)
+	if n == 0 {
+		return
+	}
+	c.writes.remove(n)
+	if c.leaderState == hasLeader {
+		c.interruptedAt = time.Time{}
 	}
 }

@@ -67,6 +67,15 @@ func TestResubmit_ClosesTheSessionUnderTheNextLeader(t *testing.T) {
 	r.expect("order 1 2")
 }
 
+func TestResubmit_SendsNoQueuedWriteOnceTheLeaseHasExpired(t *testing.T) {
+	r := leased(t, false)
+	r.loseLeader()
+	r.ask(1, write)
+	r.now = r.now.Add(4 * time.Second)
+	r.findLeader(0)
+	r.expect("stop: the client has been silent for nearly its session timeout")
+}
+
 func TestResubmit_SendsNothingOnceTheLeaseHasExpired(t *testing.T) {
 	r := leased(t, false)
 	r.ask(1, write)
