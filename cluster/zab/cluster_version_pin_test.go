@@ -96,6 +96,7 @@ func TestHold_RestoredEnsembleIsNotPinnedAtTheFirstVersion(t *testing.T) {
 	for from, want := range map[uint8]uint8{schema.ClusterVersionFirst: schema.ClusterVersionOfPreviousRelease, 6: 6} {
 		p := history(5, 5)
 		p.ClusterVersion = from
+		p.ClusterID = "without the bootstrap mark"
 		r := lead(t, 3, p)
 		r.l.o.PostdatesFirstRelease = true
 		r.joins(pinningInfo(2, p), p)

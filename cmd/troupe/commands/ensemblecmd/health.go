@@ -174,7 +174,8 @@ func clusterVersionLine(r health.Report) string {
 	var state string
 	switch {
 	case r.ClusterVersionHeld:
-		state = fmt.Sprintf("held; 'troupe ensemble finalize' raises it to %d, and ends the possibility of a rollback to a release that lacks %[1]d", latest)
+		state = fmt.Sprintf("held; 'troupe ensemble finalize' raises it to %d, "+
+			"and ends the possibility of a rollback to a release that lacks %[1]d", latest)
 	case !slices.ContainsFunc(r.Members, func(m health.Member) bool { return m.MaxClusterVersion != 0 && m.MaxClusterVersion < latest }):
 		state = fmt.Sprintf("not held; it becomes %d with the next write while all members are running", latest)
 	default:
