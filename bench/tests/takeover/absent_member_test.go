@@ -220,8 +220,13 @@ func TestAbsentMember_UpgradeCuresAnEnsembleOfThePreviousRelease(t *testing.T) {
 	}
 	roll(previous)
 	c.put(0, "/before")
+	const announcement = "is then refused until you upgrade it"
+	c.sites[0].awaitOutput(announcement, "check")
 	roll(servertest.TroupeBinary(t))
 	c.wantAllFeatures(c.create)
 	roll(previous)
 	c.asOwners(c.set)
+	if out, err := c.command(0, "check"); err != nil || strings.Contains(out, announcement) {
+		t.Errorf("check of the cured ensemble: %v, want no announcement in:\n%s", err, out)
+	}
 }

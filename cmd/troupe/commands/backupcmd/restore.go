@@ -300,7 +300,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	}
 	if cfg.HoldVersion {
 		fmt.Fprintln(out,
-			"A backup has no cluster version, and upgrade.autoFinalize is false: once all servers run, use 'troupe ensemble finalize' to enable all features.")
+			"A backup has no cluster version, and upgrade.autoFinalize is false: once all servers run, use 'troupe ensemble finalize' to raise it to the latest.")
 	}
 	return nil
 }

@@ -62,6 +62,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	if cfg.Ensemble() {
 		r.checkMembershipSource(cfg, v)
 		r.checkFirstElection(cfg, v)
+		r.checkInitialVersion(cfg, v)
 	}
 	if err := checkCopied(cfg, r.errs); err != nil {
 		return err

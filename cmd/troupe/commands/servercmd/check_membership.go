@@ -52,6 +52,17 @@ func (r *checkReport) checkFirstElection(cfg *config.Config, data logreplay.Veri
 	}
 }
 
+// initialVersionRelease is the first release whose leader raises a new ensemble's cluster version with a quorum.
+const initialVersionRelease = "0.13.0"
+
+// checkInitialVersion announces that the upgrade locks out an absent member of a 0.1 release. No file shows its release.
+func (r *checkReport) checkInitialVersion(cfg *config.Config, data logreplay.VerifyResult) {
+	if data.LacksInitialVersion && data.LastZxid != 0 && events.WrittenBefore(cfg, initialVersionRelease) {
+		fmt.Fprintln(r.out, "This ensemble lacks features for its low cluster version. This release raises the version without waiting "+
+			"for absent members. An absent member that runs a 0.1 release is then refused until you upgrade it.")
+	}
+}
+
 // checkUnlistedServers warns of servers that have their link only for the quorum secret, which admits no server with data:
 // see membership.Admission. No file shows such servers, so it asks the running server.
 func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Config) {
