@@ -18,7 +18,8 @@ The command starts the servers, each as a process, with their data in a new
 directory below --dir, which is removed at the end. Sessions on all servers write
 all the time; the main result is the longest time between two successful writes of
 any sessions after the fault. The command also counts the sessions that were
-disconnected and the writes that failed, with those of the faulty server apart.
+disconnected and the writes that failed, with those of the faulty server apart,
+and the new sessions that failed.
 Faults:
 
   kill-leader      SIGKILL

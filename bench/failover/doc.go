@@ -9,5 +9,6 @@
 //	writers (times of all writes) + fault -> Sample -> samples per target (median, worst) -> Report -> Markdown, JSON
 //
 // The main result is the longest gap between two successful writes of any sessions after the fault. A single session
-// may have waited longer. Disconnected sessions and failed writes are counted apart for the faulty server.
+// may have waited longer. Disconnected sessions and failed writes are counted apart for the faulty server. Meanwhile new
+// sessions are opened on the servers that outlast the fault, and those that fail are counted.
 package failover

@@ -5,14 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/report"
 	"troupe/bench/servers/servertest"
+	"troupe/bench/zktest"
 )
 
 func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
@@ -63,6 +67,26 @@ func TestCountSessions_GroupsByTheServerAtTheFault(t *testing.T) {
 	}
 }
 
+func TestOpenNewSessions_CountsThoseThatTheirFirstServerFails(t *testing.T) {
+	var refusals atomic.Int64
+	refusing, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer refusing.Close()
+	go func() {
+		for c, err := refusing.Accept(); err == nil; c, err = refusing.Accept() {
+			refusals.Add(1)
+			_ = c.Close() // nothing was sent
+		}
+	}()
+	stop := openNewSessions(t.Context(), []string{zktest.Start(t).Addr(), refusing.Addr().String()})
+	wait.Until(t, "two sessions are refused", func() bool { return refusals.Load() >= 2 })
+	if got := stop(); got.Failed != int(refusals.Load()) || got.Attempted/2 != got.Failed {
+		t.Errorf("%v new sessions failed, want every second one: %d", got, refusals.Load())
+	}
+}
+
 func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	good := Defaults()
 	if err := good.check(); err != nil {
@@ -95,7 +119,7 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 	o := Defaults()
 	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 3
 	o.Faults = []Fault{KillLeader, RestartFollower, ShortPause, IsolateLeader, ShortPartition}
-	o.Interruption = 200 * time.Millisecond
+	o.Interruption = 2 * newSessionInterval
 	o.LatencyWindow, o.Warmup, o.LoadAfterFault, o.FollowerDowntime, o.Progress = 100*time.Millisecond, 100*time.Millisecond,
 		100*time.Millisecond, 50*time.Millisecond, io.Discard
 	o.ExtraConfig = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
@@ -119,6 +143,9 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 		}
 		if s.FaultyServer.Sessions+s.OtherServers.Sessions != o.Sessions || row.Fault == KillLeader && s.FaultyServer.Disconnected != 1 {
 			t.Errorf("%s: got %+v; want all sessions counted, and the one of a killed leader disconnected", row.Fault, s)
+		}
+		if row.Fault.IsShort() && s.NewSessions.Attempted == 0 {
+			t.Errorf("%s: got %+v; want new sessions", row.Fault, s)
 		}
 		if !strings.Contains(table.String(), "| "+string(row.Fault)+" | troupe |") {
 			t.Errorf("%s is not in the table:\n%s", row.Fault, table.String())

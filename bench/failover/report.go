@@ -42,6 +42,7 @@ type TargetSamples struct {
 type Disturbance struct {
 	FaultyServer, OtherServers        SessionCount
 	IndeterminateWrites, FailedWrites int
+	NewSessions                       NewSessionCount
 }
 
 // Disturbance adds up the samples.
@@ -51,6 +52,8 @@ func (t *TargetSamples) Disturbance() (d Disturbance) {
 		d.OtherServers.add(s.OtherServers)
 		d.IndeterminateWrites += s.IndeterminateWrites
 		d.FailedWrites += s.FailedWrites
+		d.NewSessions.Attempted += s.NewSessions.Attempted
+		d.NewSessions.Failed += s.NewSessions.Failed
 	}
 	return d
 }
@@ -76,7 +79,7 @@ func (r *Report) Document() *report.Document {
 	b.Paragraphf("%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.",
 		s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
 	b.Header("fault", "target", "figure", "median", "worst", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
-		"writes/s", "lost", "failed", "missed", "disconnected there", "disconnected elsewhere")
+		"writes/s", "lost", "failed", "missed", "disconnected there", "disconnected elsewhere", "new sessions failed")
 	for _, row := range r.Rows {
 		for i := range row.Targets {
 			row.line(&b, &row.Targets[i])
@@ -85,7 +88,8 @@ func (r *Report) Document() *report.Document {
 	b.EmptyLine()
 	b.Paragraph("Failed writes and disconnected sessions are totals of all rounds. " +
 		"The columns lost and disconnected there count those of the faulty server, which is the leader in a short partition. " +
-		"The columns failed and disconnected elsewhere count those of the other servers.")
+		"The columns failed and disconnected elsewhere count those of the other servers. " +
+		"A new session fails unless the first server that it tries answers its first read.")
 	return &b
 }
 
@@ -95,9 +99,10 @@ func (r *FaultResults) line(b *report.Document, t *TargetSamples) {
 	values, gaps := report.Collect(t.Samples, headline), report.Collect(t.Samples, writeOutage)
 	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }
 	d := t.Disturbance()
-	b.Rowf("%s | %s | %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f | %v | %v", r.Fault, t.Target,
+	b.Rowf("%s | %s | %s | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f | %v | %v | %v", r.Fault, t.Target,
 		name, report.Median(values), slices.Max(values), report.Median(gaps), slices.Max(gaps),
 		typical(func(s *Sample) float64 { return s.BaselineOutageMillis }), typical(func(s *Sample) float64 { return s.P99BeforeFault }),
 		typical(func(s *Sample) float64 { return s.P99AfterFault }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
-		d.IndeterminateWrites, d.FailedWrites, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }), d.FaultyServer, d.OtherServers)
+		d.IndeterminateWrites, d.FailedWrites, typical(func(s *Sample) float64 { return float64(s.WritesWhileDown) }), d.FaultyServer, d.OtherServers,
+		d.NewSessions)
 }

@@ -119,20 +119,26 @@ func (o *Options) runRound(ctx context.Context, t *target, fault Fault) (Sample,
 	if err != nil {
 		return Sample{}, err
 	}
-	var at roundTimes
 	if err = c.awaitEachSession(ctx, time.Now()); err == nil {
-		at, err = o.injectAfterWarmup(ctx, t, fault, victim)
+		err = servers.Sleep(ctx, o.Warmup)
+	}
+	stopNewSessions := openNewSessions(ctx, t.survivors(fault, victim))
+	var at roundTimes
+	if err == nil {
+		at, err = o.injectAndWait(ctx, t, fault, victim)
 	}
 	if err == nil {
 		err = c.awaitEachSession(ctx, cmp.Or(at.repaired, at.fault).Add(o.LoadAfterFault))
 	}
 	logs := c.stop()
+	newSessions := stopNewSessions()
 	if err = errors.Join(err, t.repair(ctx, fault, victim)); err != nil {
 		return Sample{}, err
 	}
 	writes := finishedWrites(logs)
 	s := measure(writes, at.fault, t.Addr(victim), o.LatencyWindow)
 	s.FaultyServer, s.OtherServers = countSessions(logs, at.fault, t.Addr(victim))
+	s.NewSessions = newSessions
 	if fault == RestartFollower {
 		s.StartupMillis, s.WritesWhileDown = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
 	}
@@ -147,11 +153,8 @@ type roundTimes struct {
 	killed, served time.Time // set only for the fault RestartFollower
 }
 
-// injectAfterWarmup injects the fault after the warm-up, and waits until the load has continued for long enough.
-func (o *Options) injectAfterWarmup(ctx context.Context, t *target, fault Fault, victim int) (at roundTimes, err error) {
-	if err := servers.Sleep(ctx, o.Warmup); err != nil {
-		return at, err
-	}
+// injectAndWait injects the fault, and waits until the load has continued for long enough.
+func (o *Options) injectAndWait(ctx context.Context, t *target, fault Fault, victim int) (at roundTimes, err error) {
 	at.fault = time.Now()
 	if err := t.inject(fault, victim); err != nil {
 		return at, err

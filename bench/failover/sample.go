@@ -29,6 +29,8 @@ type Sample struct {
 	// FaultyServer and OtherServers count the sessions by the server that they were connected to when the fault began.
 	FaultyServer SessionCount `json:"faultyServer"`
 	OtherServers SessionCount `json:"otherServers"`
+	// NewSessions counts the sessions that were opened after the fault began. Results of releases before 0.13 have none.
+	NewSessions NewSessionCount `json:"newSessions"`
 	// For the fault RestartFollower: StartupMillis is from the start of the process until it serves, and WritesWhileDown
 	// is how many writes succeeded while it did not serve.
 	StartupMillis   float64 `json:"startMs,omitempty"`
@@ -131,5 +133,5 @@ func (s Sample) String() string {
 	if s.StartupMillis > 0 {
 		text += fmt.Sprintf("  start %.0f ms, missed %d", s.StartupMillis, s.WritesWhileDown)
 	}
-	return text + fmt.Sprintf("  disconnected %v and %v", s.FaultyServer, s.OtherServers)
+	return text + fmt.Sprintf("  disconnected %v and %v  new sessions failed %v", s.FaultyServer, s.OtherServers, s.NewSessions)
 }

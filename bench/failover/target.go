@@ -73,6 +73,16 @@ func (t *target) victim(ctx context.Context, fault Fault) (int, error) {
 	}
 }
 
+// survivors returns the addresses of the servers that outlast a fault.
+func (t *target) survivors(fault Fault, victim int) (addrs []string) {
+	for i := range t.Servers {
+		if i != victim || fault.IsShort() {
+			addrs = append(addrs, t.Addr(i))
+		}
+	}
+	return addrs
+}
+
 // inject injects the fault into a server.
 func (t *target) inject(fault Fault, server int) error {
 	s := t.Servers[server]

@@ -17,17 +17,25 @@ func countsSessions(r *failover.Report) bool {
 	return d.FaultyServer.Sessions+d.OtherServers.Sessions > 0
 }
 
+// countsNewSessions reports whether the results say how many new sessions failed. Those of releases before 0.13 do not.
+func countsNewSessions(r *failover.Report) bool {
+	return r.Rows[0].Targets[0].Disturbance().NewSessions.Attempted > 0
+}
+
 func writeFailover(b *report.Document, r *failover.Report) {
 	headings := []string{"fault", "system", "time without writes, ms"}
 	if countsSessions(r) {
 		headings = append(headings, "leader's clients disconnected", "their failed requests", "other clients disconnected", "their failed requests")
+	}
+	if countsNewSessions(r) {
+		headings = append(headings, "new sessions failed")
 	}
 	b.Header(headings...)
 	for _, row := range r.Rows {
 		for _, t := range row.Targets {
 			d := t.Disturbance()
 			cells := []string{string(row.Fault), systemName(t.Target, false), outage(&t).String(),
-				d.FaultyServer.String(), fmt.Sprint(d.IndeterminateWrites), d.OtherServers.String(), fmt.Sprint(d.FailedWrites)}
+				d.FaultyServer.String(), fmt.Sprint(d.IndeterminateWrites), d.OtherServers.String(), fmt.Sprint(d.FailedWrites), d.NewSessions.String()}
 			b.Row(cells[:len(headings)]...)
 		}
 	}

@@ -32,3 +32,14 @@ func TestFailoverTables_AddUpTheRunsAndTakeTheLessDisturbedZooKeeper(t *testing.
 		}
 	}
 }
+
+func TestFailoverTable_ShowsNewSessionsOnlyIfTheResultsCountThem(t *testing.T) {
+	for count, want := range map[failover.NewSessionCount]int{{}: 0, {Attempted: 9, Failed: 2}: 1} {
+		troupe := failover.TargetSamples{Target: load.Troupe, Samples: []failover.Sample{{OtherServers: failover.SessionCount{Sessions: 1}, NewSessions: count}}}
+		var b report.Document
+		writeFailover(&b, &failover.Report{Rows: []failover.FaultResults{{Fault: failover.ShortPause, Targets: []failover.TargetSamples{troupe}}}})
+		if text := b.Markdown(); strings.Count(text, "new sessions failed") != want || strings.Count(text, "| "+count.String()+" |\n") != want {
+			t.Errorf("got this table, want %d columns with the count %v:\n%s", want, count, text)
+		}
+	}
+}
