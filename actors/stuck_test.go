@@ -16,6 +16,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/inject"
 	"troupe/bench/servers/servertest"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -139,4 +140,33 @@ func TestStuck_WALIsRestartedOnlyIfTheEnsembleServesWithoutIt(t *testing.T) {
 	}
 	resume()
 	wantWrite(t, e.servers[victim], "/resumed")
+}
+
+// The follower's dismissal shows that the stalls have lasted for syncLimit.
+func TestStuck_WALOfTheLeaderOrAnObserverDisconnectsNoClient(t *testing.T) {
+	t.Parallel()
+	servertest.ExpectAlarms(t, "disk_stalled")
+	const observer = 5
+	e := newEnsemble(t, 6, func(c *config.Config) { c.Servers[observer].Role = membership.Observer })
+	e.startAll()
+	leader := e.leader()
+	follower := (leader + 1) % observer
+	conns := []*client.Conn{e.dial(leader), e.dial(observer)}
+	for _, i := range []int{leader, observer} {
+		stick(t, e.servers[i], "txlog")
+	}
+	write := func() {
+		for _, c := range conns {
+			_, err := c.Set(wait.Context(t), "/", nil, client.AnyVersion)
+			require.NoError(t, err)
+		}
+	}
+	write()
+	stick(t, e.servers[follower], "txlog")
+	write()
+	wait.Until(t, "the follower is dismissed", func() bool { return e.mode(follower) == "" })
+	write()
+	if got := e.mode(leader); got != "leader" {
+		t.Errorf("the leader's mode is %q, want it to stay", got)
+	}
 }

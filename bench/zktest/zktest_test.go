@@ -369,3 +369,23 @@ func TestConfig_SetsTheClientPort(t *testing.T) {
 	}
 	create(t, connect(t, 10*time.Second, fmt.Sprintf("127.0.0.1:%d", ports[0])), "/a", 0)
 }
+
+// By then its client may have found the znode missing in a new session.
+func TestPause_ForLongerThanSyncLimitDropsAWriteInFlight(t *testing.T) {
+	t.Parallel()
+	ensemble := zktest.Ensemble(t, 3, zktest.Config("syncLimit=15"))
+	server := ensemble.Leader()
+	conn := clienttest.Dial(t, client.Options{Servers: []string{server.Addr()}, SessionTimeout: time.Hour})
+	server.Pause()
+	paused, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)
+	defer cancel()
+	if _, err := conn.Create(paused, "/late", nil, wire.OpenACL, wire.ModePersistent); err == nil {
+		t.Fatal("a paused server has answered")
+	}
+	ensemble.Leader()
+	server.Restore()
+	wait.Receive(t, conn.Done())
+	if exists(t, connect(t, time.Minute, server.Addr()), "/late") {
+		t.Error("the write was applied after the pause")
+	}
+}
