@@ -189,6 +189,9 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 	if err != nil || quorum.QuorumsIntersect(mine, theirs) {
 		return err
 	}
+	if err := ExplainStoredVoters(own, peer); err != nil {
+		return err
+	}
 	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s. "+
 		"Put the same group.N and weight.N lines into zoo.cfg on all servers, and restart each server whose lines you changed",
 		own.Server, peer.Server, mine.Describe(), theirs.Describe())

@@ -78,6 +78,13 @@ func (q Request) Decide(d Disk) Action {
 	return AlreadyComplete
 }
 
+// DiscardsRules reports whether JoinEmpty also discards the server's stored quorum rules. A server stores its leader's rules
+// before any data. So if the sole voter 1 is lost while it adds 2 and 3, the empty server 3 would go on waiting for server 1,
+// and refuse the recovered server 2.
+func (q Request) DiscardsRules(d Disk) bool {
+	return len(d.Rules) > 0 && !slices.Equal(d.Rules, []string{q.rule()})
+}
+
 // ListsFormerQuorum reports whether the file has the ids of a quorum of the former voters.
 func (q Request) ListsFormerQuorum(d Disk) bool {
 	if len(d.Rules) == 0 {
@@ -130,7 +137,7 @@ func (d Disk) history() *peermsg.RecoveredLog {
 func Adopt(own, leaders *peermsg.Recovery) *peermsg.Recovery {
 	r := leaders.WithPending(false)
 	r.FormerID = wire.Nobody
-	if own != nil && own.Origin() == r.Origin() {
+	if own != nil && haveSameOrigin(own, r) {
 		r.FormerID = own.FormerID
 		if own.Log != nil && r.Log != nil { // until the snapshot is installed, the disk has only that much of the leader's log
 			log := *r.Log

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"troupe/cluster/node"
 	"troupe/cluster/origin"
@@ -37,7 +38,7 @@ func CheckRecovered(a, b peermsg.Hello) error {
 	}
 	x := a.Recovery()
 	y := b.Recovery()
-	if x.Origin() != y.Origin() || x.Rule != y.Rule || x.Zxid != y.Zxid || x.Copy != y.Copy {
+	if !haveSameOrigin(x, y) || x.Rule != y.Rule || x.Zxid != y.Zxid || x.Copy != y.Copy {
 		return fmt.Errorf("servers %d and %d belong to different recoveries, and each may have writes that the other lacks. "+
 			"Stop each server of the side that you give up, %s", a.Server, b.Server, joinEmpty)
 	}
@@ -103,11 +104,12 @@ func notRecoveredError(other, recovered peermsg.Hello, flags string) error {
 func checkBothPending(a, b peermsg.Hello) error {
 	x := a.Recovery()
 	y := b.Recovery()
+	isSameOrigin := haveSameOrigin(x, y)
 	switch {
-	case !slices.Contains(x.Origins, y.Origin()) && !slices.Contains(y.Origins, x.Origin()):
+	case !isSameOrigin && !slices.Contains(x.Origins, y.Origin()) && !slices.Contains(y.Origins, x.Origin()):
 		return fmt.Errorf("the disks of server %d (zxid %v) and server %d (zxid %v) are from different ensembles. "+
 			"Stop the server that has the wrong disk, %s", a.Server, x.Zxid, b.Server, y.Zxid, joinEmpty)
-	case x.Origin() != y.Origin(): // the earlier recovery has skipped epochs, so its zxids are higher even if its data are older
+	case !isSameOrigin: // the earlier recovery has skipped epochs, so its zxids are higher even if its data are older
 		return fmt.Errorf("an earlier recovery has separated the disks of server %d (zxid %v) and server %d (zxid %v), so each may have "+
 			"writes that the other lacks. Stop each server of the side that you give up, %s", a.Server, x.Zxid, b.Server, y.Zxid, joinEmpty)
 	case x.Rule != y.Rule:
@@ -119,6 +121,21 @@ func checkBothPending(a, b peermsg.Hello) error {
 			"Stop the server on which the command was wrong, and run 'troupe ensemble recover' again", a.Server, b.Server)
 	}
 	return checkHistories(a, b)
+}
+
+// haveSameOrigin reports whether two disks were recovered from one ensemble. A server that has only a leader's snapshot has no
+// cluster id yet, and the id that its log makes up is not the original's. So the histories decide, as they do afterwards.
+func haveSameOrigin(x, y *peermsg.Recovery) bool {
+	lacksClusterID := func(r *peermsg.Recovery) bool { return strings.HasPrefix(r.Origin(), peermsg.StandaloneIDPrefix) }
+	// Any log contains one that has committed nothing.
+	hasHistory := func(r *peermsg.Recovery) bool { return r.Log != nil && logOf(r).CommittedZxid != 0 }
+	switch {
+	case x.Origin() == y.Origin():
+		return true
+	case !lacksClusterID(x) && !lacksClusterID(y), !hasHistory(x), !hasHistory(y):
+		return false
+	}
+	return compareDisks(x, y) == origin.Found
 }
 
 // checkHistories refuses two recovered disks unless the one that would win has all that the other has committed.
@@ -171,7 +188,7 @@ func checkLate(late, winner peermsg.Hello) error {
 	disk := late.Recovery()
 	won := winner.Recovery()
 	switch {
-	case !slices.Contains(won.Origins, disk.Origin()):
+	case !slices.Contains(won.Origins, disk.Origin()) && !haveSameOrigin(won, disk):
 		return notRecoveredError(winner, late, " --again")
 	case disk.Zxid > won.Zxid:
 		return fmt.Errorf("server %d has writes up to zxid %v, but server %d has gone on from %v without that disk. "+

@@ -11,6 +11,7 @@ import (
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/ldb"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -32,7 +33,7 @@ func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog {
 func (c *CommittedLog) Source() *Log { return c.log }
 
 // StandaloneIDPrefix begins the LineageID of a standalone server.
-const StandaloneIDPrefix = "standalone-"
+const StandaloneIDPrefix = peermsg.StandaloneIDPrefix
 
 // LineageID returns the id by which a backup recognizes this log's data: the cluster id or, because a standalone server
 // has none, an id made from the time at which the log was first opened. It is "" if the log has neither.

@@ -53,6 +53,9 @@ func (r *Recovery) Origin() string {
 	return r.Origins[len(r.Origins)-1]
 }
 
+// StandaloneIDPrefix begins the origin of data that have no cluster id. Each log makes up its own.
+const StandaloneIDPrefix = "standalone-"
+
 // Recovery returns the recovery that the sender's data descend from, or nil. h may be nil.
 func (h *Hello) Recovery() *Recovery {
 	if h == nil || h.SplitBrainInfo == nil {

@@ -147,6 +147,9 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	}
 	voters, differences := CompareMemberships(mine.Members, h.Members)
 	if voters > 1 && !handshake.LeaderSetsVoters(mine, *h) {
+		if err := handshake.ExplainStoredVoters(mine, *h); err != nil {
+			return cmp.Or(l.checkData(h), err) // a conflict of the data has another remedy
+		}
 		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s); give both servers the same server.N lines",
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
 	}
@@ -155,6 +158,10 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).
 			Msg("the peer's membership differs from this server's; the connection is allowed, because it cannot lead to two leaders")
 	}
+	return l.checkData(h)
+}
+
+func (l *Link) checkData(h *peermsg.Hello) error {
 	if l.o.CheckHello == nil {
 		return nil
 	}

@@ -32,7 +32,7 @@ Sessions survive, so if writes may be lost, restart all clients. Disable each
 former member that is left out, so that no reboot starts it.
 
 The command shows the old and the new members, and asks. It refuses while the
-former ensemble has a leader. It deletes nothing, and is safe to repeat, also in
+former ensemble has a leader. It deletes no data, and is safe to repeat, also in
 a start script: data that were recovered before need --again.
 See 'troupe help recovery'.`
 

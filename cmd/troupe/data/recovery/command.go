@@ -14,6 +14,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cluster/restore"
 	"troupe/persistence"
+	"troupe/persistence/metadata"
 )
 
 // Command is one run of 'troupe ensemble recover'.
@@ -38,7 +39,7 @@ func (c *Command) Recover(ctx context.Context) error {
 		q := restore.Request{Self: c.Config.MyID, File: logreplay.ListedMembers(c.Config), Copy: c.Copy, Again: c.Again}
 		switch q.Decide(d.Disk) {
 		case restore.JoinEmpty:
-			return c.prepareEmpty(d)
+			return c.prepareEmpty(q, d)
 		case restore.AlreadyPending:
 			return "The data are recovered for these voters already, so nothing was changed.\n" + nextSteps(q), nil
 		case restore.AlreadyComplete:
@@ -49,13 +50,22 @@ func (c *Command) Recover(ctx context.Context) error {
 }
 
 // prepareEmpty keeps a majority of empty servers from bootstrapping an empty ensemble while the disks are still on their way.
-func (c *Command) prepareEmpty(d *disk) (report string, err error) {
+func (c *Command) prepareEmpty(q restore.Request, d *disk) (report string, err error) {
 	report = fmt.Sprintf("%s has no data of Troupe to recover. If it should have, check that the disk is mounted.\n", c.Config.DataDir)
 	if len(c.Config.OtherServers()) == 0 || c.Config.Gather.Enabled() {
 		return report, nil
 	}
 	if err := d.setMustJoin(true); err != nil {
 		return "", err
+	}
+	if d.Rules, err = metadata.QuorumRules(c.Config.DataDir, nil); err != nil {
+		return "", err
+	}
+	if q.DiscardsRules(d.Disk) {
+		if err := metadata.SetQuorumRules(c.Config.DataDir, nil, nil); err != nil {
+			return "", err
+		}
+		report = "The voters that a former leader had stored here are discarded, so the server.N lines count.\n" + report
 	}
 	return report + "Otherwise start the server: it waits for those that have data, and copies theirs.\n", nil
 }
