@@ -81,7 +81,8 @@ type (
 	// Waiting says why the election does not end. Once it has, only AllVotesCount remains: see origin.Verdict.
 	Waiting struct {
 		origin.Wait
-		AllVotesCount bool
+		AllVotesCount  bool
+		SawOtherVoters bool // see PeerConnected.HasOtherVoters
 	}
 	// LeaderLost says that this server must start a new election, because its chosen leader, ReportedBy, has stopped
 	// leading or will not lead after all. If ReportedBy is this server, a quorum follows another leader.

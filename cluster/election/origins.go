@@ -118,7 +118,8 @@ func (e *Elector) reportWait(out []Effect) []Effect {
 		now = e.currentWait()
 	}
 	was := e.reported
-	if now.AllVotesCount == was.AllVotesCount && now.Cause == was.Cause && slices.Equal(now.Servers, was.Servers) {
+	isSameWait := now.Cause == was.Cause && slices.Equal(now.Servers, was.Servers)
+	if isSameWait && now.AllVotesCount == was.AllVotesCount && now.SawOtherVoters == was.SawOtherVoters {
 		return out
 	}
 	e.reported = now
@@ -133,7 +134,7 @@ func (e *Elector) currentWait() Waiting {
 		candidate = e.likelyCandidate()
 	}
 	verdict := e.judge(candidate)
-	w := Waiting{Wait: verdict.Wait, AllVotesCount: verdict.AllVotesCount}
+	w := Waiting{Wait: verdict.Wait, AllVotesCount: verdict.AllVotesCount, SawOtherVoters: e.sawOtherVoters}
 	switch {
 	case w.Cause != origin.NoWait && w.Cause != origin.SilentVoters:
 	case !hasVoted && candidate != e.self:

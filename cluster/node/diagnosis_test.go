@@ -230,6 +230,10 @@ func waits(cause origin.Cause, servers ...wire.ServerID) func(*outage) {
 	return func(o *outage) { o.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: cause, Servers: servers}}) }
 }
 
+func sawOtherVoters(o *outage) {
+	o.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: origin.MustJoin}, SawOtherVoters: true})
+}
+
 func allVotesCount(o *outage) { o.OnWaiting(election.Waiting{AllVotesCount: true}) }
 
 // While an ensemble serves, no side is left to choose: the advice must not make the operator empty its members.
@@ -265,6 +269,7 @@ func TestDiagnose_UsesTheElectorsVerdict(t *testing.T) {
 		"two have the same data":  {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 7)}, Electing},
 		"it starts as a follower": {outageSteps{withOptions(Options{JoinOnly: true}), empty, emptyPeer(1), waits(origin.OtherElection, 1)}, JoinOnly},
 		"a repair has emptied it": {outageSteps{withOptions(Options{WasEmptied: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, JoinOnly},
+		"a peer has other voters": {outageSteps{withOptions(Options{WasEmptied: true}), empty, emptyPeer(1), sawOtherVoters}, PeerHasOtherVoters},
 		"trust overrides that":    {outageSteps{withOptions(Options{WasEmptied: true}), trusted, intactPeer(1)}, Electing},
 		"but not a recovery":      {outageSteps{withOptions(Options{AwaitsRecovery: true}), trusted, intactPeer(1)}, JoinOnly},
 		"which the status names":  {outageSteps{withOptions(Options{AwaitsRecovery: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, FirstElectionWaits},

@@ -39,6 +39,7 @@ const (
 	RecoveryAwaitsVoters                            // the first election after a recovery needs the unreachable voters
 	RecoveredDiskCannotLead                         // the newest recovered disk is that of an observer, or of a voter of weight 0
 	FirstElectionWaits                              // Diagnosis.Wait says for what
+	PeerHasOtherVoters                              // this server is empty, and a peer has had a leader under other voters
 )
 
 // maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
@@ -237,6 +238,8 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 	case m.waiting.Cause == origin.MustJoin && m.o.AwaitsRecovery:
 		d.UnavailableCause = FirstElectionWaits
 		d.Wait = origin.Wait{Cause: origin.MustJoin, Servers: d.Unreachable}
+	case m.waiting.Cause == origin.MustJoin && m.waiting.SawOtherVoters: // no setting of this server overrides that
+		d.UnavailableCause = PeerHasOtherVoters
 	case m.waiting.Cause == origin.MustJoin, m.mustNotBootstrap() && (m.o.JoinOnly || m.waiting.Cause == origin.NoWait):
 		d.UnavailableCause = JoinOnly
 	case m.waiting.Cause != origin.NoWait:

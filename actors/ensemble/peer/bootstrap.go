@@ -1,19 +1,14 @@
 package peer
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/elector"
-	"troupe/actors/ensemble/reason"
 	"troupe/cluster/election"
-	"troupe/cluster/health"
 	"troupe/cluster/origin"
-	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -101,31 +96,4 @@ func (p *Peer) onAsked(c actor.Context, m *clientPortProbed) {
 	default: // the data may belong to this ensemble, so wait for that server's handshake
 		p.awaitPeer(c, m.peer, false)
 	}
-}
-
-// explainWait says for whom a first election waits, and what the operator can do.
-func (p *Peer) explainWait(w origin.Wait) health.Reason {
-	ids := quorum.JoinIDs(w.Servers, ", ")
-	switch w.Cause {
-	case origin.SilentVoters:
-		return reason.AwaitingVoter.New(ids)
-	case origin.SilentWithData:
-		if slices.ContainsFunc(w.Servers, func(id wire.ServerID) bool { return p.servesWithoutThisServer[id] }) {
-			return reason.NotAMember.New()
-		}
-		return p.conflictOr(reason.VoterWithDataSilent.New(quorum.NameServers(w.Servers)), w.Servers)
-	case origin.OnlyObserver:
-		return reason.OnlyObserverHasData.New(w.Servers[0])
-	case origin.NewestCannotLead:
-		return reason.NewestCannotLead.New(quorum.NameServers(w.Servers))
-	case origin.MustJoin:
-		return p.conflictOr(reason.EmptyAwaitsRecovery.New(cmp.Or(ids, "none")), w.Servers)
-	case origin.ImportNeedsAll:
-		return p.conflictOr(reason.ImportNeedsAll.New(ids), w.Servers)
-	}
-	others := slices.DeleteFunc(slices.Clone(w.Servers), func(id wire.ServerID) bool { return id == p.o.Self })
-	if len(others) == 0 {
-		return reason.NoLeaderElected.New()
-	}
-	return reason.AwaitingOtherElection.New(quorum.NameServers(others))
 }

@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/elector"
+	"troupe/actors/ensemble/explain"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
@@ -160,7 +161,7 @@ func (h host) ReportFenced(f node.ReportFenced) {
 	message := "split brain: this server has stopped serving"
 	kind := event.SplitBrain
 	if f.Duplicate {
-		why = h.duplicateReason(f.Peer.Address)
+		why = explain.DuplicateID(h.o.Self, f.Peer.Address)
 		message = "another process has this server's id, so this server does not vote or serve"
 		kind = event.DuplicateID
 		h.o.Ensemble.WithdrawFromDiscovery()

@@ -1,7 +1,6 @@
 package peer
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -11,11 +10,9 @@ import (
 
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peerrpc"
-	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
-	"troupe/cluster/quorum"
 	"troupe/wire/peermsg"
 )
 
@@ -118,63 +115,4 @@ func describeEnsemble(l peermsg.SplitBrainInfo) string {
 
 func describeData(l peermsg.SplitBrainInfo) string {
 	return fmt.Sprintf("voters: %d, znodes: %d, zxid: %v", l.Voters, l.Znodes, l.AppliedZxid)
-}
-
-// duplicateReason says that the process at address has this server's id.
-func (p *Peer) duplicateReason(address string) health.Reason {
-	return reason.DuplicateID.New(p.o.Self, fmt.Sprintf("%.255q", address))
-}
-
-// explainUnavailability converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
-func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
-	var diverged health.Reason
-	if p.divergence != "" {
-		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.divergence}
-	}
-	switch d.UnavailableCause {
-	case node.FormerQuorumLost:
-		return formerQuorumReason(d)
-	case node.NotMember:
-		return p.reasonWithDetails(reason.NotAMember, d.Unreachable...)
-	case node.Removed:
-		if conflict := p.reasonWithDetails(reason.NotAMember, d.Unreachable...); conflict.Code != reason.NotAMember.Code() {
-			return conflict
-		}
-		return p.notAMemberReason(d.Unreachable)
-	case node.NoQuorum:
-		return p.noQuorumReason(d.Unreachable)
-	case node.RecoveryAwaitsVoters:
-		return p.conflictOr(reason.RecoveryWaiting.New(quorum.JoinIDs(d.Unreachable, ", ")), d.Unreachable)
-	case node.RecoveredDiskCannotLead:
-		return reason.RecoveredDiskCannotLead.New(d.Peer)
-	case node.FirstElectionWaits:
-		return cmp.Or(diverged, p.explainWait(d.Wait))
-	case node.QuorumDataLost:
-		return p.conflictOr(reason.QuorumDataLost.New(), d.Unreachable)
-	case node.StandaloneDataDiffers:
-		return reason.StandaloneDataDiffer.New(p.o.Self, d.Peer, reason.DescribeLogs(p.lineage(), p.node.LastLineage(d.Peer)))
-	case node.PeersDataDiffer:
-		a := p.node.LastLineage(d.DifferingVoters[0])
-		b := p.node.LastLineage(d.DifferingVoters[1])
-		return reason.StandaloneDataDiffer.New(a.Server, b.Server, reason.DescribeLogs(a, b))
-	case node.StandaloneDataRejected:
-		return reason.OtherDataThanEnsemble.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone, fmt.Sprint("server ", p.o.Self))
-	case node.LogsDiverged:
-		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
-	case node.Syncing:
-		return cmp.Or(diverged, reason.Syncing.New())
-	case node.LeaderStillLooking:
-		return cmp.Or(diverged, reason.LeaderStillLooking.New(d.Leader))
-	case node.LeaderUnreachable:
-		return cmp.Or(diverged, p.reasonWithDetails(reason.LeaderUnreachable, d.Leader))
-	case node.StaleConfig:
-		return cmp.Or(diverged, reason.ConfigSuperseded.New(fmt.Sprintf("%.255q", d.Address)))
-	case node.DuplicateID:
-		return p.duplicateReason(d.Address)
-	case node.ProbingForEnsemble:
-		return reason.ProbingForEnsemble.New()
-	case node.JoinOnly:
-		return reason.StartAsFollower.New()
-	}
-	return cmp.Or(diverged, reason.NoLeaderElected.New())
 }

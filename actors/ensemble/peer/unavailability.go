@@ -7,13 +7,14 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/ensemble/explain"
 	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // An unavailable server reports the reason to the replica after firstReminder, then every nextReminder. It logs the
@@ -70,7 +71,7 @@ type unavailability struct {
 
 func (p *Peer) unavailability() *unavailability {
 	d := p.node.Diagnose(&p.position)
-	why := p.explainUnavailability(d)
+	why := p.explainer().Unavailability(d)
 	switch changed := p.changedIDs(); {
 	case changed == "":
 	case d.UnavailableCause == node.FormerQuorumLost && len(d.Unreachable) == 0:
@@ -78,10 +79,31 @@ func (p *Peer) unavailability() *unavailability {
 	default:
 		why.Text = changed + ". Meanwhile, " + why.Text
 	}
-	if p.node.WasRecoveredBefore(p.localState()) && why.Code != reason.RecoveryConflict.Code() { // a conflict names the flag where it is needed
-		why.Text = reason.AfterRecovery(why.Text)
-	}
 	return &unavailability{d, why}
+}
+
+// explainer returns what this server knows of its unavailability, besides the diagnosis.
+func (p *Peer) explainer() explain.Server {
+	lineage := func(id wire.ServerID) peermsg.SplitBrainInfo {
+		if id == p.o.Self {
+			return p.lineage()
+		}
+		return p.node.LastLineage(id)
+	}
+	return explain.Server{
+		ID: p.o.Self, HasHadLeader: p.position.LastZxid != 0 || p.servers().HasStoredRules(), Divergence: p.divergence,
+		WasRecoveredBefore: p.node.WasRecoveredBefore(p.localState()), ServingMember: p.node.ServingMember(),
+		Lineage: lineage, Peer: p.describeUnlinked,
+	}
+}
+
+func (p *Peer) describeUnlinked(id wire.ServerID) explain.Peer {
+	if p.o.Ensemble == nil {
+		return explain.Peer{}
+	}
+	failure := p.o.Ensemble.UnreachableReason(id)
+	return explain.Peer{Conflict: p.o.Ensemble.DataConflict(id), LinkFailure: failure,
+		RejectsNonMember: link.IsNonMemberRejection(failure), ServesWithoutServer: p.servesWithoutThisServer[id]}
 }
 
 // changedIDs says which machines had other ids, or returns "". An empty server has no record of that, so it quotes a peer.
@@ -118,80 +140,4 @@ func (u *unavailability) String() string {
 		return u.reason.Text
 	}
 	return fmt.Sprintf("%s (%s)", u.reason.Text, strings.Join(details, "; "))
-}
-
-// reasonWithDetails returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has
-// a data conflict with this server, the conflict replaces symptom, because starting the servers would not help.
-func (p *Peer) reasonWithDetails(symptom reason.Kind, unreachable ...wire.ServerID) health.Reason {
-	if p.o.Ensemble == nil {
-		return symptom.New()
-	}
-	var conflict health.Reason
-	var details []string
-	for _, id := range unreachable {
-		if c := p.o.Ensemble.DataConflict(id); c.Text != "" {
-			if conflict.Text == "" || id == p.node.ServingMember() {
-				conflict = c
-			}
-		} else if why := p.o.Ensemble.UnreachableReason(id); why != "" {
-			details = append(details, why)
-		}
-	}
-	if conflict.Text == "" {
-		return symptom.WithDetails(details)
-	}
-	conflict.Text = strings.Join(append([]string{conflict.Text}, details...), "; ")
-	return conflict
-}
-
-// notAMemberReason says that the ensemble does not list this server and, if that is known, why the server could not join.
-func (p *Peer) notAMemberReason(unreachable []wire.ServerID) health.Reason {
-	r := reason.NotAMember.New()
-	if p.o.Ensemble == nil {
-		return r
-	}
-	var obstacles []string
-	for _, id := range unreachable {
-		if why := p.o.Ensemble.UnreachableReason(id); why != "" && !link.IsNonMemberRejection(why) {
-			obstacles = append(obstacles, why)
-		}
-	}
-	if len(obstacles) > 0 {
-		r.Text += "; " + strings.Join(obstacles, "; ")
-	}
-	return r
-}
-
-// noQuorumReason says why the voters are unreachable, and what to do if they never return.
-func (p *Peer) noQuorumReason(unreachable []wire.ServerID) health.Reason {
-	r := p.reasonWithDetails(reason.NoQuorum, unreachable...)
-	if r.Code == reason.NoQuorum.Code() && p.position.LastZxid != 0 {
-		r.Text += "; " + reason.QuorumMayBeLost.Format()
-	}
-	return r
-}
-
-// conflictOr returns the data conflict with one of the unreachable servers, since starting them would not help. Otherwise it
-// returns r, and why each server is unreachable.
-func (p *Peer) conflictOr(r health.Reason, unreachable []wire.ServerID) health.Reason {
-	if p.o.Ensemble == nil {
-		return r
-	}
-	if conflict := p.reasonWithDetails(reason.NoQuorum, unreachable...); conflict.Code != reason.NoQuorum.Code() {
-		return conflict
-	}
-	for _, id := range unreachable {
-		if why := p.o.Ensemble.UnreachableReason(id); why != "" {
-			r.Text += "; " + why
-		}
-	}
-	return r
-}
-
-// formerQuorumReason names the previous voters that an edit of the server.N lines lacks.
-func formerQuorumReason(d node.Diagnosis) health.Reason {
-	if len(d.Unreachable) == 0 {
-		return reason.FormerVotersEmpty.New(quorum.JoinIDs(d.EmptyVoters, ", "))
-	}
-	return reason.FormerQuorumLost.New(quorum.JoinIDs(d.Unreachable, ", "))
 }

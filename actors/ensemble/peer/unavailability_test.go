@@ -146,7 +146,8 @@ func TestExplainWait_NamesTheServersAndKeepsTheReleasedCodes(t *testing.T) {
 		origin.NewestCannotLead: "peer_has_data", origin.OtherElection: "electing", origin.MustJoin: "join_only",
 		origin.RecoveryNeedsAll: "electing", origin.ImportNeedsAll: "quorum_data_lost",
 	} {
-		if got := p.explainWait(origin.Wait{Cause: cause, Servers: []wire.ServerID{47}}); got.Code != code || !strings.Contains(got.Text, "47") {
+		d := node.Diagnosis{UnavailableCause: node.FirstElectionWaits, Wait: origin.Wait{Cause: cause, Servers: []wire.ServerID{47}}}
+		if got := p.explainer().Unavailability(d); got.Code != code || !strings.Contains(got.Text, "47") {
 			t.Errorf("cause %d: got %q, want the code %s and server 47", cause, got, code)
 		}
 	}

@@ -39,8 +39,8 @@ const (
 	RestoreConflict
 	// QuorumDataLost says that the reachable voters that still have their data are not a quorum.
 	QuorumDataLost
-	// FormerQuorumLost says that the reachable voters are a quorum of the new membership in zoo.cfg, but not of the
-	// previous one. The argument lists the voters that are missing.
+	// FormerQuorumLost says that the reachable voters are a quorum of the membership in zoo.cfg, but not of the
+	// previous one, which is still in effect. The argument lists the voters that are missing.
 	FormerQuorumLost
 	// NoLeaderElected says that a quorum can be reached, and has not elected a leader.
 	NoLeaderElected
@@ -169,7 +169,7 @@ const (
 	LatentCorruption
 	// RootACLPending says that a container admits no client until it has restricted the root ACL. The argument is the obstacle.
 	RootACLPending
-	// QuorumMayBeLost follows NoQuorum on a server that has data.
+	// QuorumMayBeLost follows NoQuorum on a server that has had a leader.
 	QuorumMayBeLost
 	// RecoveryWaiting says that the first election after a recovery waits for voters. The argument lists their ids.
 	RecoveryWaiting
@@ -199,6 +199,8 @@ const (
 	ImportedDataDiffer
 	// OtherImportThanEnsemble is OtherDataThanEnsemble for a server that would import the same files again.
 	OtherImportThanEnsemble
+	// PeerHasOtherVoters says that this empty server does not bootstrap, because a peer has stored other voters.
+	PeerHasOtherVoters
 	numKinds
 )
 
@@ -208,8 +210,15 @@ const FormerlyStandalone = "this server (which ran standalone)"
 // CheckNetworkFirst precedes a remedy that gives up the data of servers which do not answer.
 const CheckNetworkFirst = "If a server runs but does not answer, check the firewall and the source address of the connections. "
 
-// recoverDisks is the remedy for the permanent loss of a quorum.
-const recoverDisks = "stop the servers that have data, run 'troupe ensemble recover' on each, and start them"
+const (
+	// recoverDisks is the remedy for the permanent loss of a quorum. An empty server needs the command too, since it may
+	// have stored the former voters.
+	recoverDisks = "stop the servers, run 'troupe ensemble recover' on each, even an empty one, and start them"
+	// recoverWithoutLost is recoverDisks for voters that will not run again, since a recovery waits for every listed voter.
+	recoverWithoutLost = "If they are permanently lost, delete their lines in every zoo.cfg, " + recoverDisks + ". "
+	ifAllAreEmpty      = "If no server has data, see A majority has lost its data in 'troupe help recovery'"
+	linesNotInEffect   = "an edit of the server.N, group.N or weight.N lines, or the growth of a standalone server, is unfinished"
+)
 
 // reasonText is a reason's code and sentence: the cause and, if there is one, the remedy. Both are format strings with %v
 // verbs. Scripts and alerts depend on codes, so a released code never changes. Several reasons may share a code.
@@ -229,13 +238,11 @@ var reasonTexts = [numKinds]reasonText{
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
 		"the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. " + CheckNetworkFirst +
-			"If the data of the empty voters is permanently lost, " + recoverDisks + ". " +
-			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead. If no server has data, see 'troupe help recovery'"},
+			"If the data of the empty voters is permanently lost, delete the lines of any lost machines in every zoo.cfg, " + recoverDisks + ". " +
+			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead. " + ifAllAreEmpty},
 	FormerQuorumLost: {"membership_mismatch",
-		"the server.N, group.N or weight.N lines of this server have changed, " +
-			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
-		"start the missing voters, and remove fewer than half of the voters in one edit. " + CheckNetworkFirst +
-			"If the data of the unreachable voters is permanently lost, " + recoverDisks + ". If none has data, see 'troupe help recovery'"},
+		linesNotInEffect + ", and the previous voters have no quorum: the missing ones (%v) may have later writes",
+		"start the missing voters. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
@@ -364,7 +371,7 @@ var reasonTexts = [numKinds]reasonText{
 		"start the voters, unless a recovery has left them out. " + CheckNetworkFirst +
 			"If a majority is permanently lost or has moved, see 'troupe ensemble recover --help'"},
 	RecoveryWaiting: {"recovery_waiting", "the first election after a recovery waits for every voter, and these are missing: %v",
-		"start them, after 'troupe ensemble recover' on each that has data. To do without a server, delete its line in every zoo.cfg, " +
+		"start them, after 'troupe ensemble recover' on each, even an empty one. To do without a server, delete its line in every zoo.cfg, " +
 			recoverDisks},
 	RecoveredDiskCannotLead: {"recovery_waiting", "the newest recovered disk is that of server %v, which cannot lead because it is an observer or has weight 0",
 		"make it a voter of nonzero weight in every zoo.cfg, " + recoverDisks},
@@ -381,9 +388,10 @@ var reasonTexts = [numKinds]reasonText{
 	ImportNeedsAll: {"quorum_data_lost", "too few voters have the imported data, and the empty voters count only once all have answered; these are missing: %v",
 		"start them. " + CheckNetworkFirst +
 			"If they are permanently lost, give the empty voters the same data, or set trustEmptyServers=true on them for one start"},
-	FormerVotersEmpty: {"membership_mismatch",
-		"the server.N, group.N or weight.N lines of this server have changed, and too many of the previous voters (%v) run without their data",
-		"unless you can mount their disks again, " + recoverDisks},
+	FormerVotersEmpty: {"membership_mismatch", linesNotInEffect + ", and too many of the previous voters (%v) run without their data",
+		"unless you can mount their disks again, " + recoverDisks + ". " + ifAllAreEmpty},
+	PeerHasOtherVoters: {"join_only", "this server is empty, and does not bootstrap an ensemble, because a peer has had a leader under other voters",
+		"start the servers that have the data. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
 	RecoveryConflict: {"recovery_conflict", "recovery conflict: %v", ""},
 	FencedCopy: {"fenced_copy", "a fenced copy of server %v runs at %v, and could take that member's place if it restarts",
 		"stop the copy, and empty its data directories. For a test system, run 'troupe ensemble recover --copy' on it instead"},
