@@ -56,6 +56,10 @@ func (k diskKind) String() string {
 
 func (k diskKind) isEmpty() bool { return k <= expectingDisk }
 
+func (k diskKind) isRecovered() bool {
+	return k == expectingDisk || k == recoveredDisk || k == recoveredRolledBackDisk
+}
+
 // diskSet has the disks that descend from one original. No run changes them.
 type diskSet struct {
 	byKind  [numDiskKinds]disk
@@ -170,7 +174,7 @@ func firstDisk(n *node, p provenance) disk {
 	return *d
 }
 
-// give puts a disk into a server.
+// give puts a disk into a server, as it is before any recovery.
 func (s *diskSet) give(n *node, k diskKind, trimmed bool) {
 	var d disk
 	switch {
@@ -186,11 +190,8 @@ func (s *diskSet) give(n *node, k diskKind, trimmed bool) {
 		d.trim()
 	}
 	n.install(d)
-	switch k {
-	case repairedDisk:
+	if k == repairedDisk {
 		n.disk.markEmptied()
-	case expectingDisk, recoveredDisk, recoveredRolledBackDisk:
-		n.recover(true)
 	}
 }
 

@@ -19,7 +19,9 @@ type firstElectionRun struct {
 	decoded         map[logEnd]map[string]bool
 	firstDisks      map[*node]firstDiskState
 	warningsDueFrom time.Duration
-	remedies        int
+	disks           *diskSet
+	beforeRecovery  map[*node]disk
+	remedies        []string      // who has asked for what
 	lastFailure     time.Duration // by when all servers have started, and the failure is over
 	lastChange      time.Duration // that, or the time of the last remedy
 	promisedSince   time.Duration // see awaitPromise
@@ -37,11 +39,11 @@ const (
 	warningDelay = initTimeout + time.Second
 )
 
-func newFirstElectionRun(w *world) *firstElectionRun {
+func newFirstElectionRun(w *world, disks *diskSet) *firstElectionRun {
 	w.writes = 1000 // later than the names on the disks
 	w.write()
 	return &firstElectionRun{w: w, givenUp: make(map[string]bool), firstDisks: make(map[*node]firstDiskState),
-		decoded: make(map[logEnd]map[string]bool)}
+		decoded: make(map[logEnd]map[string]bool), disks: disks, beforeRecovery: make(map[*node]disk)}
 }
 
 // expect notes the writes on a server's disk.

@@ -175,21 +175,29 @@ const (
 	longGap  = 2 * initTimeout
 )
 
+// prepare gives a server its configuration and its disk.
+func (r *firstElectionRun) prepare(n *node, kind diskKind, trimmed bool) {
+	r.w.configure(n)
+	r.disks.give(n, kind, trimmed)
+	if kind.isRecovered() {
+		r.recover(n, true)
+	}
+	r.expect(n, kind)
+	r.w.tracef("%v has the disk %v", n, kind)
+}
+
 // run simulates a case. The seed draws the servers' ids, the latencies, and the moment of the failure within its step.
 func (c firstElection) run(seed int, disks *diskSet, bug PlantedBug, trace func(string)) error {
 	script := func(w *world) {
-		r := newFirstElectionRun(w)
+		r := newFirstElectionRun(w, disks)
 		r.isOrdinary = c.isOrdinary()
 		servers := make([]*node, len(c.disks))
 		var at time.Duration
 		for i, id := range w.rnd.Perm(len(c.disks)) {
 			n := w.nodes[id]
 			servers[i] = n
-			w.configure(n)
-			disks.give(n, c.disks[i], c.trimmed)
+			r.prepare(n, c.disks[i], c.trimmed)
 			n.trustsEmptyServers = c.trusted && c.disks[i].isEmpty()
-			r.expect(n, c.disks[i])
-			w.tracef("%v has the disk %v", n, c.disks[i])
 			gap := shortGap
 			if i == len(c.disks)-1 || c.lateStarts>>(i+1)&1 == 1 {
 				gap = longGap

@@ -172,10 +172,15 @@ func (n *node) recover(again bool) {
 	}
 	if old.imported {
 		found.ClusterID = old.restore.ID
+	} else if old.ensemble == "" && !old.logIntact { // see wal.Log.LineageID: a leader's snapshot is in a log of this server's own
+		found.ClusterID = fmt.Sprint(peermsg.StandaloneIDPrefix, n.id)
 	}
 	q := restore.Request{Self: n.id, File: n.fileLines(), Again: again}
 	action := q.Decide(found)
 	old.awaitsRecovery = action == restore.JoinEmpty
+	if action == restore.JoinEmpty && q.DiscardsRules(found) {
+		old.quorumRules = nil
+	}
 	if action != restore.Recover {
 		return
 	}

@@ -177,6 +177,9 @@ func acceptEachOther(a, b *node) bool {
 		a.refusedBy, b.refusedBy = b, a
 		return false
 	}
+	if a.w.o.script != nil && handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) != nil {
+		return false
+	}
 	judge := a.w.o.PlantedBug.compareLineage
 	atA, atB := judge(ofA, ofB), judge(ofB, ofA)
 	// The status of a server that only its peer refuses shows the peer's reason.
@@ -238,17 +241,19 @@ func (n *node) recordHash(z wire.Zxid) uint64 {
 }
 
 // rejectsPeer reports whether a server rejects another one for its cluster id or its data.
-func (n *node) rejectsPeer(o *node) bool { return n.checkPeer(o) != handshake.Accepted }
+func (n *node) rejectsPeer(o *node) bool {
+	_, err := n.checkPeer(o)
+	return err != nil
+}
 
-func (n *node) checkPeer(o *node) handshake.Verdict {
+func (n *node) checkPeer(o *node) (handshake.Verdict, error) {
 	own := handshake.LocalState{Hello: n.hello(), ReplacedClusterIDs: n.disk.replaced, MayIncludeStandaloneLog: func(last wire.Zxid) bool {
 		return lifecycle.MayIncludeStandaloneLog(n.disk.log.trimmedZxid, n.disk.epochEnds(), last)
 	}}
 	own.RecordHash = func(z wire.Zxid) (uint64, error) { return n.recordHash(z), nil }
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
 	own.Hello.SplitBrainInfo.ComparesFrom = 0
-	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people
-	return verdict
+	return handshake.CheckData(own, o.hello())
 }
 
 // nodeAt returns the server at an address, or nil.
