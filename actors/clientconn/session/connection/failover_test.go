@@ -121,3 +121,22 @@ func TestFailover_WaitsForSyncLimitIfTheSessionCanStillMove(t *testing.T) {
 		}
 	}
 }
+
+func TestFailover_ATestServerHoldsReadsUntilTheNextLeader(t *testing.T) {
+	r := serving(t)
+	holds := false
+	r.limits.HoldsReads = func() bool { return holds }
+	r.ask(1, read)
+	holds = true
+	r.ask(2, ping, read)
+	r.expect("tree 1 after 0 as 1", "tree -2 after 0 as 1")
+	r.loseLeader()
+	holds = false
+	r.findLeader(0)
+	r.expect("tree 3 after 0 as 1")
+
+	holds = true
+	r.readOnly = true
+	r.ask(4, read)
+	r.expect("tree 4 after 0 as 1")
+}

@@ -62,7 +62,6 @@ func (c *Conn) findCloseSession() *Frame {
 
 // resubmitCloseSession sends an orphan's closeSession to a new leader, and drops its other requests.
 func (c *Conn) resubmitCloseSession(do []Effect) []Effect {
-	c.state = ClientClosed
 	c.leaderState = hasLeader
 	c.writes = unansweredWrites{}
 	c.pending = nil

@@ -35,11 +35,17 @@ func TestHangUp_OnlyTheCloseSessionReachesTheNextLeader(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := leased(t, false)
 			begin(r)
+			if r.HasSession() {
+				t.Error("the connection would keep the session alive")
+			}
 			for range 2 {
 				r.now = r.now.Add(time.Hour)
 				r.do = r.OnClientClosed(r.TurnAway(r.LeaderWaitElapsed(r.round, r.do)))
 				r.findLeader(0)
 				r.expect("order 3")
+				if r.writes.count != 1 || len(r.queue) > 0 {
+					t.Errorf("%d writes are unanswered and %d requests queued, want only the closeSession", r.writes.count, len(r.queue))
+				}
 				r.do = r.LeaderLost(r.now, nil)
 				r.expect()
 			}

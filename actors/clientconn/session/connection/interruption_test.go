@@ -43,6 +43,7 @@ func TestInterruption_AFreezeCountsAgainstTheWait(t *testing.T) {
 		20 * time.Second: outOfTouch,
 	} {
 		r := serving(t)
+		r.NoteInterruption(r.now)
 		r.NoteInterruption(r.now.Add(-frozen))
 		r.do = r.LeaderLost(r.now, nil)
 		r.expect(want)
