@@ -115,7 +115,8 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 	o.Persistence.OnOpen = in.onFilesOpened
 	r := &root{server: in, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
 		State: published, Metrics: registry, Log: o.Log, Events: o.Events, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter,
-		OthersAreQuorum: &in.stalls.othersAreQuorum, OnLeftBehind: in.stalls.leftBehind.Store, RoleMayBeStale: in.stalls.roleMayBeStale},
+		OthersAreQuorum: &in.stalls.othersAreQuorum, OnLeftBehind: in.stalls.leftBehind.Store, RoleMayBeStale: in.stalls.roleMayBeStale,
+		MaxSilence: maxSilence(cfg, o)},
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
 			FourLetterWords: o.Words(&own, registry), State: published, Metrics: registry, Log: o.Log, Events: o.Events, Connections: &in.stalls.connections,
 			MaxLeaderWait: o.MaxLeaderWait}}
@@ -141,6 +142,15 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 	return in, nil
 }
 
+// maxSilence returns how long a server that hears no quorum keeps its links. A test that shortens the wait for a leader
+// expects a partition to take effect after peerTimeout.
+func maxSilence(cfg *config.Config, o Options) time.Duration {
+	if o.MaxLeaderWait != 0 {
+		return 0
+	}
+	return time.Duration(cfg.SyncLimit) * cfg.TickTime
+}
+
 // listenOnQuorumPort opens the quorum port, which a standalone server does not need.
 func listenOnQuorumPort(system *actor.ActorSystem, cfg *config.Config, options Options) (*link.Network, error) {
 	if !cfg.Ensemble() {
@@ -151,7 +161,7 @@ func listenOnQuorumPort(system *actor.ActorSystem, cfg *config.Config, options O
 		return nil, err
 	}
 	o := link.NetworkOptions{System: system, Self: cfg.MyID, Security: security, Log: options.Log, PeerTimeout: cfg.PeerTimeout,
-		Dial: options.Dial, LocalAddress: cfg.SourceAddress(), SelfManaged: cfg.Gather.Enabled(),
+		MaxSilence: maxSilence(cfg, options), Dial: options.Dial, LocalAddress: cfg.SourceAddress(), SelfManaged: cfg.Gather.Enabled(),
 		NoServerID: cfg.Gather.Enabled() && cfg.MyID == 0, Bind: cfg.BindAddress(), IPv4Only: cfg.Keeper.RaftIPv4, Addresses: make(map[wire.ServerID]string)}
 	for _, s := range cfg.OtherServers() {
 		o.Addresses[s.ID] = s.QuorumAddress()

@@ -69,6 +69,8 @@ func (r *root) Receive(c actor.Context) {
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Service: connection.ServeReadOnly})
 	case *role.TurnAwayClients:
 		c.Send(r.gatewayPID, &gateway.TurnAway{})
+	case *role.CutOff:
+		c.Send(r.gatewayPID, &gateway.CutOff{IsCutOff: m.IsCutOff})
 	case *replica.Suspended:
 		r.serving = nil
 		c.Send(r.gatewayPID, &gateway.LeaderLost{})

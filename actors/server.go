@@ -37,6 +37,7 @@ type Options struct {
 	// before the counter overflows.
 	LastCounter uint32
 	// MaxLeaderWait is how long a server without a leader keeps its clients. It is for tests; 0 means syncLimit ticks.
+	// If it is set, a server that hears no quorum also gives up its role after peerTimeout instead of syncLimit ticks.
 	MaxLeaderWait time.Duration
 	// Audit, if not nil, receives the outcome of each applied transaction.
 	Audit responder.Audit

@@ -15,7 +15,7 @@ func quorumKeys(c *Config) []Key {
 	return []Key{
 		supportedKey("initLimit", "10", "how many ticks a server may take to connect to the leader and synchronize",
 			intRule(&c.InitLimit, 1, maxTicks, "a number of ticks")),
-		supportedKey("syncLimit", "5", "how many ticks a follower may lag behind the leader, and a server without a leader keeps its clients",
+		supportedKey("syncLimit", "5", "how many ticks a follower may lag behind the leader, and a server without a quorum keeps its role and its clients",
 			intRule(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
 		supportedKey("peerTimeout", "1000", "the time in milliseconds after which a silent peer is considered down; at most syncLimit ticks",
 			millisRule(&c.PeerTimeout, 50, math.MaxInt32, "a time")),

@@ -66,11 +66,26 @@ func (s *Server) SetUnavailableReason(why health.Reason) {
 // UnavailableReason returns why the server is unavailable or read-only; zero if it is neither, or the reason is not known
 // yet.
 func (s *Server) UnavailableReason() health.Reason {
+	if why := s.cutOff.Load(); why != nil {
+		return *why
+	}
 	if p := s.roleState.Load(); p != nil {
 		return p.reason
 	}
 	return health.Reason{}
 }
+
+// SetCutOff sets why the server accepts no writes although it has kept its role. The zero Reason ends that.
+func (s *Server) SetCutOff(why health.Reason) {
+	if why.Text == "" {
+		s.cutOff.Store(nil)
+		return
+	}
+	s.cutOff.Store(&why)
+}
+
+// HasQuorum reports whether the server accepts writes.
+func (s *Server) HasQuorum() bool { return s.Role().HasQuorum() && s.cutOff.Load() == nil }
 
 // Role returns the server's role.
 func (s *Server) Role() Role {

@@ -39,6 +39,7 @@ type Server struct {
 	peerDetails    sync.Map // wire.ServerID -> peermsg.ServerDetails
 	roleState      atomic.Pointer[roleState]
 	stuck          atomic.Pointer[health.Reason] // not nil while a stuck actor keeps the server from serving
+	cutOff         atomic.Pointer[health.Reason] // not nil while the server keeps its role without a quorum
 	rootACLPending atomic.Bool
 	backlog        applyBacklog
 	diskFault      atomic.Uint32 // a peermsg.DiskFault

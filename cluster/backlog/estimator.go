@@ -35,6 +35,8 @@ type Estimate struct {
 	Delay time.Duration
 	// IsQuiet is set if there is a Delay although only a few bytes wait, such as heartbeats.
 	IsQuiet bool
+	// IsSilent is set, and nothing else, while a link that has timed out is kept: see package silence.
+	IsSilent bool
 	// SendRate and ReceiveRate are what the link has recently carried, in bytes per second. SendRate errs on the high side,
 	// because it includes the frame that is on its way.
 	SendRate, ReceiveRate int
@@ -60,6 +62,12 @@ type sample struct {
 func (e *Estimator) OnSent(bytes int) {
 	e.unconfirmed = append(e.unconfirmed, bytes)
 	e.sentBytes += uint64(bytes)
+}
+
+// Restart forgets the delays so far, because an outage explains them.
+func (e *Estimator) Restart() {
+	e.samples = nil
+	e.lateConfirmations = 0
 }
 
 // OnConfirmed handles the peer's count of the frames that it has received.

@@ -15,8 +15,9 @@ import (
 // Tracker tracks the timeout and expiry time of each session.
 type Tracker struct {
 	tick       time.Duration
-	now        time.Duration // time of the last Tick
+	now        time.Duration // time of the last Tick or Hold
 	totalStall time.Duration // total time for which this server was stalled; it does not count against sessions
+	held       time.Duration // the part of totalStall that Hold has added since the last Tick
 	sessions   map[wire.SessionID]*entry
 	// Invariant: each tracked session is in exactly one bucket, and no bucket is below next.
 	buckets         map[int64]map[wire.SessionID]struct{}
@@ -120,7 +121,7 @@ type Remainder struct {
 }
 
 // LastTick returns the time of the last Tick.
-func (t *Tracker) LastTick() time.Duration { return t.now }
+func (t *Tracker) LastTick() time.Duration { return t.now - t.held }
 
 // Remainder returns what was left of a tracked session's timeout at the last Tick.
 func (t *Tracker) Remainder(id wire.SessionID) Remainder {
@@ -141,6 +142,14 @@ func (t *Tracker) Continue(id wire.SessionID, r Remainder, stall, now time.Durat
 	t.assignBucket(id, e, now-t.totalStall-elapsed)
 }
 
+// Hold replaces a Tick while clients' activity cannot reach this server. The time since the last call counts as a stall.
+func (t *Tracker) Hold(now time.Duration) {
+	elapsed := max(now-t.now, 0)
+	t.now += elapsed
+	t.held += elapsed
+	t.totalStall += elapsed
+}
+
 // Tick advances the clock, and removes and returns the expired sessions. If it is called more than one tick late, this
 // server was stalled, and the delay does not count against sessions. If it is more than a quarter tick late, it expires
 // nothing, so that queued heartbeats are handled first; but it never skips twice in a row.
@@ -150,9 +159,11 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 	if late > t.tick {
 		t.totalStall += late
 	}
-	if late > max(longPause, t.tick) {
+	stall := t.held + max(late, 0)
+	t.held = 0
+	if stall > max(longPause, t.tick) {
 		for id, e := range t.sessions {
-			if e.isRestartedBy(late) {
+			if e.isRestartedBy(stall) {
 				e.restartedByStall = true
 				t.assignBucket(id, e, t.now-t.totalStall)
 			}

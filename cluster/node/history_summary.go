@@ -51,16 +51,22 @@ type Status struct {
 
 // Status returns a snapshot of the Machine's current status.
 func (m *Machine) Status() Status {
+	// A silent link does not show that its process still runs, and a leader that is cut off may have been deposed.
+	linked := maps.Clone(m.peerProcesses)
+	for _, id := range m.silence.Silent {
+		delete(linked, id)
+	}
+	serving := m.serving && !m.IsCutOff()
 	var restarting map[wire.ServerID]wire.Zxid
-	if m.serving && len(m.restarting) > 0 { // without a quorum, any process of the member is better than none
+	if serving && len(m.restarting) > 0 { // without a quorum, any process of the member is better than none
 		restarting = make(map[wire.ServerID]wire.Zxid)
 		for id, r := range m.restarting {
 			restarting[id] = r.hadZxid
 		}
 	}
 	return Status{
-		self: m.o.Self, leader: m.leader, processID: m.o.ProcessID, linked: maps.Clone(m.peerProcesses), restarting: restarting, seeds: m.seeds,
-		serving: m.serving, leading: m.serving && m.leader == m.o.Self,
+		self: m.o.Self, leader: m.leader, processID: m.o.ProcessID, linked: linked, restarting: restarting, seeds: m.seeds,
+		serving: serving, leading: serving && m.leader == m.o.Self,
 		fenced: m.fence != nil, duplicate: m.fence != nil && m.fence.Duplicate, leaderTenure: m.leaderTenure,
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"troupe/cluster/election"
 	"troupe/cluster/origin"
+	"troupe/cluster/silence"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -65,6 +66,7 @@ type Machine struct {
 	peerProcesses map[wire.ServerID]uint64                // the process id of each linked server
 
 	waiting election.Waiting // why the election does not end
+	silence silence.State
 
 	absentVoters
 	duplicateCheck

@@ -14,7 +14,11 @@ const leftOutPeerTimeouts = 3
 // ClientWait decides when a server without a leader disconnects its clients before their own waits are over.
 type ClientWait struct {
 	PeerTimeout time.Duration
+	// MaxWait counts from when the server was cut off. It also ends the waits of the clients that have connected since.
+	MaxWait time.Duration
 
+	wasCutOff    bool // when the server last served
+	cutOffSince  time.Duration
 	isLeftOut    bool
 	leftOutSince time.Duration
 	isOver       bool // the clients have been turned away, and the server has not served since
@@ -24,7 +28,12 @@ type ClientWait struct {
 // regularly while the server does not serve.
 func (w *ClientWait) TurnsAway(m *Machine, now time.Duration) bool {
 	if m.serving {
-		*w = ClientWait{PeerTimeout: w.PeerTimeout}
+		if !w.wasCutOff {
+			w.cutOffSince = now
+		}
+		w.wasCutOff = m.IsCutOff()
+		w.isLeftOut = false
+		w.isOver = false
 		return false
 	}
 	if w.isOver || !m.hasServed {
@@ -35,7 +44,8 @@ func (w *ClientWait) TurnsAway(m *Machine, now time.Duration) bool {
 	}
 	w.isLeftOut = m.isLeftOut()
 	treeMayBeWrong := m.fence != nil || m.halted || m.needSnapshot
-	w.isOver = treeMayBeWrong || w.isLeftOut && now-w.leftOutSince >= leftOutPeerTimeouts*w.PeerTimeout
+	hasWaited := w.wasCutOff && now-w.cutOffSince >= w.MaxWait
+	w.isOver = treeMayBeWrong || hasWaited || w.isLeftOut && now-w.leftOutSince >= leftOutPeerTimeouts*w.PeerTimeout
 	return w.isOver
 }
 

@@ -11,7 +11,8 @@ import (
 // quorumOfOne is a leader's view of an ensemble without learners.
 type quorumOfOne struct{ Learners }
 
-func (quorumOfOne) QuorumIsServing() bool { return true }
+func (quorumOfOne) QuorumIsServing() bool  { return true }
+func (quorumOfOne) HasSilentLearner() bool { return false }
 
 // leadership is a period in which the server leads, after an outage.
 type leadership struct {

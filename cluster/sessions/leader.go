@@ -44,6 +44,8 @@ type Learners interface {
 	Each(f func(id wire.ServerID, join peermsg.JoinAttemptID))
 	// QuorumIsServing reports whether a quorum of voters is serving.
 	QuorumIsServing() bool
+	// HasSilentLearner reports whether the leader keeps a learner from which nothing arrives.
+	HasSilentLearner() bool
 	// ProposalClusterVersion returns the cluster version of new records, and the members that keep it from being
 	// raised: those that run an older binary, and those that are not serving.
 	ProposalClusterVersion() (supportedVersion uint8, earlier, absent []wire.ServerID)
@@ -305,9 +307,13 @@ func (l *Leader) Touch(id wire.SessionID, now time.Duration) {
 }
 
 // Tick advances the clock and returns the expired sessions. No session expires while no quorum is serving, because its
-// client may be connected to one of the missing servers.
+// client may be connected to one of the missing servers. The same holds while the leader waits for silent links.
 func (l *Leader) Tick(now time.Duration) []wire.SessionID {
 	if l.table == nil || !l.learners.QuorumIsServing() {
+		return nil
+	}
+	if l.learners.HasSilentLearner() {
+		l.table.tracker.Hold(now)
 		return nil
 	}
 	expired := l.table.Tick(now)

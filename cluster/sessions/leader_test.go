@@ -25,6 +25,8 @@ func (learners) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerI
 	return 0, nil, nil
 }
 func (l learners) QuorumIsServing() bool { return l.backed }
+
+func (learners) HasSilentLearner() bool { return false }
 func (l learners) Each(f func(wire.ServerID, peermsg.JoinAttemptID)) {
 	for id := range wire.ServerID(10) {
 		if join := l.joins[id]; join != 0 {

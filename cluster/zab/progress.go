@@ -35,9 +35,12 @@ func (p *progressReporter) progressOf(n *learner) peermsg.LearnerProgress {
 	return s
 }
 
+// allProgress leaves out the silent learners, which count as down although they are kept.
 func (p *progressReporter) allProgress() (all []peermsg.LearnerProgress) {
 	for _, id := range p.joinOrder {
-		all = append(all, p.progressOf(p.learners[id]))
+		if n := p.learners[id]; !n.link.IsSilent {
+			all = append(all, p.progressOf(n))
+		}
 	}
 	return all
 }

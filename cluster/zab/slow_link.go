@@ -94,11 +94,18 @@ func (l *Leader) onLinkBacklog(e LinkBacklog) {
 	if n == nil {
 		return
 	}
+	l.reportDue = l.reportDue || n.link.IsSilent != e.IsSilent
 	n.link = e.Estimate
 	if e.Delay > 0 { // the link has a timeout of its own
 		n.lastAckAt = l.now
 		l.lastProgress = l.now
 	}
+}
+
+// HasSilentLearner reports whether the leader waits for a link that has timed out, because it hears no quorum, or has only
+// just heard one again.
+func (l *Leader) HasSilentLearner() bool {
+	return slices.ContainsFunc(l.joinOrder, func(id wire.ServerID) bool { return l.learners[id].link.IsSilent })
 }
 
 // dismiss tells a learner that this server no longer leads it.

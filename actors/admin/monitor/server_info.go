@@ -148,8 +148,9 @@ func (f *ServerInfo) Mode() state.Role {
 	return f.State.Role()
 }
 
-// HasQuorum reports whether this server is the leader, has a leader, or is standalone. It is false in read-only mode.
-func (f *ServerInfo) HasQuorum() bool { return f.State.Role().HasQuorum() }
+// HasQuorum reports whether this server is the leader, has a leader, or is standalone. It is false in read-only mode, and
+// while the server hears no quorum.
+func (f *ServerInfo) HasQuorum() bool { return f.State.HasQuorum() }
 
 // ZabPhase returns the phase of Zab in which a member is: election, synchronization or broadcast.
 func (f *ServerInfo) ZabPhase() string {

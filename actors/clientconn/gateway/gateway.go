@@ -62,6 +62,8 @@ type (
 	}
 	// LeaderLost reports that there is no leader. Connections stay open and wait for the next one.
 	LeaderLost struct{}
+	// CutOff reports that the server goes on serving although it hears no quorum, or that it hears one again.
+	CutOff struct{ IsCutOff bool }
 	// TurnAway closes the connections that wait for a leader, because this server will not serve them soon.
 	TurnAway struct{}
 	// StopServing closes all connections because the tree has stopped. ShuttingDown is set if the server is shutting down.
@@ -175,6 +177,10 @@ func (g *Gateway) Receive(c actor.Context) {
 			}
 		}
 		c.Send(m.RolePID, &sessions.ConnectionsRouted{})
+	case *CutOff:
+		for _, s := range g.sessions {
+			c.Send(s.pid, &session.CutOff{IsCutOff: m.IsCutOff})
+		}
 	case *TurnAway:
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.TurnAway{})

@@ -46,6 +46,8 @@ type (
 	Close struct{ Reason error }
 	// LeaderLost reports that the server has lost its leader. FrozenFor is how long it was frozen before it noticed.
 	LeaderLost struct{ FrozenFor time.Duration }
+	// CutOff reports that the server hears no quorum, or that it hears one again.
+	CutOff struct{ IsCutOff bool }
 	// TurnAway closes the connection if it waits for a leader.
 	TurnAway struct{}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.

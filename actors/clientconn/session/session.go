@@ -195,7 +195,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *Close:
 		s.o.Role = nil // the leader or follower actor has stopped too, so do not wait for it
 		s.stop(c, m.Reason)
-	case *LeaderLost, *LeaderFound, *TurnAway:
+	case *LeaderLost, *LeaderFound, *TurnAway, *CutOff:
 		do = s.onLeaderChange(c, do)
 	case *responder.CaughtUp:
 		do = s.conn.OnCaughtUp(m.Round, time.Now(), do)
@@ -351,6 +351,8 @@ func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
 // onLeaderChange handles the gateway's messages about a change of leader.
 func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []connection.Effect {
 	switch m := c.Message().(type) {
+	case *CutOff:
+		return s.conn.SetCutOff(m.IsCutOff, time.Now(), do)
 	case *TurnAway:
 		return s.conn.TurnAway(do)
 	case *LeaderLost:
@@ -377,6 +379,6 @@ func (s *Session) onLeaderLost(c actor.Context, m *LeaderLost, do []connection.E
 		return do
 	}
 	now := time.Now()
-	s.conn.NoteInterruption(now.Add(-m.FrozenFor))
+	s.conn.NoteInterruption(s.conn.CutOffSince(now).Add(-m.FrozenFor))
 	return s.conn.LeaderLost(now, do)
 }

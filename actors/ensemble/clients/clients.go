@@ -70,8 +70,12 @@ func (cl *Clients) OnCommitted(records []schema.Record) {
 // Touch renews the timeout of a local session. It returns false if the heartbeat has to be forwarded to the leader.
 func (cl *Clients) Touch(id wire.SessionID) bool { return cl.Clients.Touch(id, cl.localSessions.Now()) }
 
-// Tick ends the local sessions that have expired.
-func (cl *Clients) Tick(c actor.Context) {
+// Tick ends the local sessions that have expired. The time for which the server is cut off does not count, since its clients
+// may be cut off too. isCutOff may be nil.
+func (cl *Clients) Tick(c actor.Context, isCutOff func() bool) {
+	if isCutOff != nil && isCutOff() {
+		return
+	}
 	over := cl.Clients.Tick(cl.localSessions.Now())
 	cl.localSessions.ReportMetrics()
 	cl.localSessions.ReportExpired(c, cl.tree, over)

@@ -44,6 +44,7 @@ type Options struct {
 	OnFaults  func(peermsg.Faults)
 	// Unlinked returns the members to which this server has no link. It may be nil.
 	Unlinked func() []wire.ServerID
+	IsCutOff func() bool // see silence.State; may be nil
 
 	MinSessionTimeout time.Duration
 }
@@ -286,7 +287,7 @@ func (f *Follower) onTick(c actor.Context) {
 	if q := f.clients.RenewalRequest(time.Now()); q != nil {
 		f.send(c, q)
 	}
-	f.clients.Tick(c)
+	f.clients.Tick(c, f.o.IsCutOff)
 }
 
 // onReceived handles a message from another server. Replies to client requests are forwarded to the tree actor, and

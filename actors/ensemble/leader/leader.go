@@ -34,7 +34,8 @@ type Options struct {
 	Position               zab.Position
 	Deadlines              role.Deadlines // from when this server last led
 	Senders                *role.Senders
-	Links                  Links // nil for a standalone server
+	Links                  Links       // nil for a standalone server
+	IsCutOff               func() bool // see silence.State; may be nil
 	Log, Tree              *actor.PID
 	InitialMembership      membership.Membership       // the membership in zoo.cfg
 	Addresses              AddressBook                 // nil if the server is standalone or self-managed
@@ -375,7 +376,7 @@ func (l *Leader) onTick(c actor.Context) {
 	l.watchUpgrade()
 	l.performSessions(c, l.sessions.RaiseClusterVersion(nil))
 	l.performSessions(c, l.sessions.ReleaseOverdueResumptions(l.now()))
-	l.clients.Tick(c)
+	l.clients.Tick(c, l.o.IsCutOff)
 	l.closeExpired(c, l.sessions.Tick(l.now()))
 }
 

@@ -18,7 +18,7 @@
 // and an echo of the peer's nonce. A server that receives its own nonce back knows that both directions work, and its
 // link is up. All later frames carry the nonce and a sequence number. A gap in the sequence, a wrong nonce, the end of
 // a stream, or silence in either direction for PeerTimeout takes the link down: both streams are closed, and the
-// handshake starts again.
+// handshake starts again. While the server hears no quorum, silence takes longer to do that: see package silence.
 //
 // Without a quorum secret or certificates, a stream from an unlisted address must be confirmed before it is accepted:
 // see verify_source_address.go.

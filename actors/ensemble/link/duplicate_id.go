@@ -30,7 +30,8 @@ func (l *Link) challengeDuplicate(g *helloReceived) {
 // resolveDuplicate decides between two processes that claim the peer's id. If the connected process has answered the
 // heartbeat sent by challenge, the newcomer is rejected. If it is silent for half of PeerTimeout, the newcomer replaces
 // it. The wait is also capped at half of the Hello timeout, since the newcomer's stream is closed at that timeout. Any
-// frame from the connected process extends the wait, because other traffic may delay its answer.
+// frame from the connected process extends the wait, because other traffic may delay its answer. If the link has timed out
+// already, the newcomer does not wait.
 func (l *Link) resolveDuplicate(c actor.Context) {
 	l.noteFrames()
 	d := l.duplicate
@@ -43,7 +44,7 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 		l.duplicate = nil
 		l.refuse(d.hello, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
 			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
-	case l.clock.now-max(d.probeSentAt, l.lastHeardAt) >= min(l.o.PeerTimeout, quorumport.DefaultHandshakeTimeout)/2:
+	case l.isSilent, l.clock.now-max(d.probeSentAt, l.lastHeardAt) >= min(l.o.PeerTimeout, quorumport.DefaultHandshakeTimeout)/2:
 		l.duplicate = nil
 		l.fail(c, errors.New("the peer has restarted, so the connection to its previous process is closed"))
 		l.onGotHello(c, d.hello)

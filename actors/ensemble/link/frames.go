@@ -16,7 +16,7 @@ import (
 //	piece      a fragment of a large message, except the last
 //	last       the last fragment of a large message
 //	heartbeat  the last sequence number received, the milliseconds since the sender has last received
-//	           anything (up to release 0.6.0: since it started), and whether to answer at once
+//	           anything (up to release 0.6.0: since it started), and the flags of type heartbeat
 //	goodbye    nothing
 const (
 	kindHello byte = iota + 1
@@ -28,10 +28,13 @@ const (
 )
 
 // minLinkVersion and maxLinkVersion are the supported versions of this frame format.
-const minLinkVersion, maxLinkVersion = 1, linkVersionStandby
+const minLinkVersion, maxLinkVersion = 1, linkVersionWaits
 
 // linkVersionStandby has the frames of version 1, and allows for fewer heartbeats.
 const linkVersionStandby = 2
+
+// linkVersionWaits adds flagCutOff. A server that announces it keeps silent links while it hears no quorum.
+const linkVersionWaits = 3
 
 const (
 	headerSize = 17
@@ -94,14 +97,25 @@ type heartbeat struct {
 	received     uint64 // sequence number of the last frame received
 	sentAtMillis uint64 // a clock of the sender that runs at least while it receives nothing
 	wantsReply   bool   // the receiver has to answer at once
+	isCutOff     bool   // see silence.State
 }
+
+// The bits of a heartbeat's last byte.
+const (
+	flagWantsReply = 1 << iota
+	flagCutOff
+)
 
 func (h heartbeat) append(b []byte) []byte {
 	b = binary.AppendUvarint(binary.AppendUvarint(b, h.received), h.sentAtMillis)
+	var flags byte
 	if h.wantsReply {
-		return append(b, 1)
+		flags |= flagWantsReply
 	}
-	return append(b, 0)
+	if h.isCutOff {
+		flags |= flagCutOff
+	}
+	return append(b, flags)
 }
 
 func readHeartbeat(payload []byte) (h heartbeat, err error) {
@@ -114,10 +128,11 @@ func readHeartbeat(payload []byte) (h heartbeat, err error) {
 	if more <= 0 {
 		return heartbeat{}, errBadFrame
 	}
-	if rest := payload[used+more:]; len(rest) != 1 || rest[0] > 1 {
+	if rest := payload[used+more:]; len(rest) != 1 || rest[0] > flagWantsReply|flagCutOff {
 		return heartbeat{}, errBadFrame
 	}
-	h.wantsReply = payload[used+more] == 1
+	h.wantsReply = payload[used+more]&flagWantsReply != 0
+	h.isCutOff = payload[used+more]&flagCutOff != 0
 	return h, nil
 }
 

@@ -9,7 +9,7 @@ import (
 func FuzzFrames(f *testing.F) {
 	f.Add(encodeFrameHeader(kindMessages, 1, 2))
 	f.Add(append(encodeFrameHeader(kindMessages, 1, 2), 3, 1, 2, 3, 0))
-	f.Add(heartbeat{300, 5000, true}.append(encodeFrameHeader(kindHeartbeat, 1, 2)))
+	f.Add(heartbeat{300, 5000, true, true}.append(encodeFrameHeader(kindHeartbeat, 1, 2)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		_, _, _, payload, err := decodeFrame(b)
 		if err != nil {

@@ -92,9 +92,11 @@ func (o *grpcOutbound) sendQueued(ctx context.Context) {
 	}
 }
 
-// keepaliveTimeout is gRPC's keepalive timeout. It is at least PeerTimeout, so that the link's heartbeats detect a dead
+// keepaliveTimeout is gRPC's keepalive timeout. It is at least PeerTimeout and MaxSilence, so that the link's heartbeats detect a dead
 // peer before gRPC does.
-func (n *Network) keepaliveTimeout() time.Duration { return max(2*time.Second, n.o.PeerTimeout) }
+func (n *Network) keepaliveTimeout() time.Duration {
+	return max(2*time.Second, n.o.PeerTimeout, n.o.MaxSilence)
+}
 
 // serveGRPC starts the gRPC server, which gets its connections from serveLink.
 func (n *Network) serveGRPC() {

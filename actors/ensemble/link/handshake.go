@@ -11,6 +11,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/handshake"
+	"troupe/cluster/silence"
 	"troupe/wire/peermsg"
 )
 
@@ -19,6 +20,8 @@ const (
 	backoffAfter = time.Second // a link that lasted longer than this resets the backoff
 	minBackoff   = 5 * time.Millisecond
 	maxBackoff   = 500 * time.Millisecond
+	// handshakeRoundTrips counts TCP, TLS, the preface, the connect request and two Hellos.
+	handshakeRoundTrips = 6
 )
 
 // dial opens a stream to the peer. The first Hello on it may have waited for the connection for
@@ -186,9 +189,10 @@ func (l *Link) accept(c actor.Context, g *helloReceived) {
 	}
 }
 
-// handshakeTimeout is how long the link may take to come up once the outbound stream is open.
+// handshakeTimeout is how long the link may take to come up once the outbound stream is open. The peer may only begin
+// to dial then.
 func (l *Link) handshakeTimeout() time.Duration {
-	return max(2*l.o.PeerTimeout, time.Second) << l.slowHandshakes
+	return max(2*l.o.PeerTimeout, time.Second)<<l.slowHandshakes + handshakeRoundTrips*l.peerConn.roundTrip()
 }
 
 // onHandshakeTimeout starts the handshake again. If the peer was in the middle of it, the next attempt gets twice the
@@ -214,7 +218,13 @@ func (l *Link) markUp(c actor.Context) {
 	l.framesAcked = 0
 	l.ackedAt = 0
 	l.bytesAtLastCheck = l.in.bytesReceived()
-	l.lastHeardAt = l.clock.now
+	l.unheardFor = 0
+	l.peerIsCutOff = false
+	l.isSilent = false
+	l.limitsBackoff = false
+	l.pathRoundTrip = 0
+	l.hasOtherPath = false
+	l.lastHeardAt = l.clock.now + l.peerConn.roundTrip() // no frame can arrive sooner
 	l.stateChangedAt = l.clock.now
 	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
 	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)
@@ -232,6 +242,7 @@ func (l *Link) markUp(c actor.Context) {
 // markDown marks the link as down, disables sending and receiving, and calls Options.OnDown.
 func (l *Link) markDown(c actor.Context, why error) {
 	l.up = false
+	l.updateMonitor(func(m *silence.Monitor) { m.Forget(l.o.Peer) })
 	l.peerConn.setPeerHello(nil)
 	l.peerConn.disableSending()
 	l.in.end()

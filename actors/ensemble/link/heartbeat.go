@@ -1,7 +1,7 @@
 package link
 
 import (
-	"fmt"
+	"math"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -49,14 +49,18 @@ func (l *Link) scheduleTick(c actor.Context) {
 func (l *Link) onTick(c actor.Context, at time.Time) {
 	l.noteFrames()
 	l.clock.advance(at)
-	now := l.clock.now
-	limit := l.silenceLimit()
 	switch {
-	case l.up && now-l.lastHeardAt > limit:
-		l.fail(c, fmt.Errorf("the peer timed out: nothing received for %v", limit))
 	case l.up:
+		l.adaptToPath()
+		if err := l.checkSilence(); err != nil {
+			l.fail(c, err)
+			return
+		}
 		l.sendHeartbeatIfDue()
-	case l.connected && !l.leaving && now-l.stateChangedAt > l.handshakeTimeout():
+		if l.isOverdue() {
+			l.checkPaths(c)
+		}
+	case l.connected && !l.leaving && l.clock.now-l.stateChangedAt > l.handshakeTimeout():
 		l.onHandshakeTimeout(c)
 	}
 }
@@ -69,17 +73,32 @@ func (l *Link) ticksPerHeartbeat() int {
 	return 1
 }
 
-// silenceLimit adds the skipped heartbeats to PeerTimeout, so that a link on standby survives the same pauses.
+// silenceLimit adds the skipped heartbeats to PeerTimeout, so that a link on standby survives the same pauses. A
+// path whose round trip exceeds PeerTimeout may be silent for two round trips.
 func (l *Link) silenceLimit() time.Duration {
-	return l.o.PeerTimeout + time.Duration(l.ticksPerHeartbeat()-1)*l.clock.tick
+	limit := l.o.PeerTimeout + time.Duration(l.ticksPerHeartbeat()-1)*l.clock.tick
+	if l.pathRoundTrip > l.o.PeerTimeout {
+		return max(limit, min(2*l.pathRoundTrip, l.o.Network.o.MaxSilence))
+	}
+	return limit
+}
+
+// isOverdue reports whether a heartbeat is missing in either direction, even if the link is on standby.
+func (l *Link) isOverdue() bool {
+	return max(l.heardAgo(), l.unheardFor) > (standbyTicks+1)*l.clock.tick
 }
 
 // sendHeartbeatIfDue also asks a silent peer for a reply: it may be on standby, with a longer PeerTimeout than this server's.
 func (l *Link) sendHeartbeatIfDue() {
-	isOverdue := l.clock.now-l.lastHeardAt > (standbyTicks+1)*l.clock.tick
+	isOverdue := l.isOverdue()
+	l.hasOtherPath = l.hasOtherPath && isOverdue
+	wantsReply := isOverdue || l.o.Silences.needsReplies()
 	l.ticks++
-	if isOverdue || l.ticks%l.ticksPerHeartbeat() == 0 {
-		l.sendHeartbeat(isOverdue)
+	if !wantsReply && l.ticks%l.ticksPerHeartbeat() != 0 {
+		return
+	}
+	l.sendHeartbeat(wantsReply)
+	if !l.isSilent {
 		l.peerConn.measureBacklog(l.clock.now, l.clock.tick, l.framesAcked, l.in.bytesReceived())
 	}
 }
@@ -112,7 +131,8 @@ func (in *inboundStream) bytesReceived() uint64 {
 
 // sendHeartbeat sends a heartbeat, and returns the sequence number of its frame.
 func (l *Link) sendHeartbeat(answer bool) uint64 {
-	h := heartbeat{l.in.received.Load(), uint64((l.clock.now - l.lastHeardAt).Milliseconds()), answer}
+	h := heartbeat{received: l.in.received.Load(), sentAtMillis: uint64(l.heardAgo().Milliseconds()), wantsReply: answer,
+		isCutOff: l.peerWaits() && l.o.Silences.IsCutOff()}
 	return l.peerConn.sendControlFrame(kindHeartbeat, h.append(nil))
 }
 
@@ -146,13 +166,18 @@ func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
 	if !l.up || m.in != l.in {
 		return
 	}
-	if err := l.onHeartbeat(m.heartbeat); err != nil {
+	err := l.onHeartbeat(m.heartbeat)
+	if err == nil && l.unheardFor > l.silenceLimit() {
+		l.adaptToPath()
+		err = l.checkSilence()
+	}
+	if err != nil {
 		l.fail(c, err)
 	}
 }
 
-// onHeartbeat returns an error if the peer's heartbeats show that it has received nothing from this server for
-// PeerTimeout. Each heartbeat carries the number of frames that the peer had received, and a clock that runs while the
+// onHeartbeat works out how long the peer has received nothing from this server.
+// Each heartbeat carries the number of frames that the peer had received, and a clock that runs while the
 // peer receives nothing. The timeout uses that clock, because a heartbeat may be queued behind many messages.
 func (l *Link) onHeartbeat(h heartbeat) error {
 	switch {
@@ -161,10 +186,11 @@ func (l *Link) onHeartbeat(h heartbeat) error {
 	case h.received > l.framesAcked || l.ackedAt == 0:
 		l.framesAcked = h.received
 		l.ackedAt = max(h.sentAtMillis, 1)
-	case h.received < l.framesAcked: // a routine heartbeat has overtaken this one
-	case h.sentAtMillis > l.ackedAt && h.sentAtMillis-l.ackedAt > uint64(l.silenceLimit().Milliseconds()):
-		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; "+
-			"check the network from this server to the peer", h.sentAtMillis-l.ackedAt)
+	}
+	if h.received == l.framesAcked { // otherwise a routine heartbeat has overtaken this one
+		millis := max(h.sentAtMillis, l.ackedAt) - l.ackedAt
+		l.unheardFor = time.Duration(min(millis, math.MaxUint32)) * time.Millisecond
+		l.peerIsCutOff = h.isCutOff
 	}
 	if h.wantsReply {
 		l.sendHeartbeat(false)

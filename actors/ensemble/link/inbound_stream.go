@@ -102,6 +102,7 @@ func (g *guardedStream) RecvMsg(message any) error {
 			return err
 		}
 		if m.GetConnectRequest().GetServerConnection() != nil && in.peerConn == nil {
+			in.conn.RestartExpiry()
 			return nil
 		}
 		if in.network.o.NoServerID {

@@ -270,7 +270,7 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 			return append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1), 1)
 		},
 		"acknowledges the future": func(l *Link) []byte {
-			return heartbeat{1 << 40, 1, false}.append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1))
+			return heartbeat{received: 1 << 40, sentAtMillis: 1}.append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1))
 		},
 		"empty piece": func(l *Link) []byte { return encodeFrameHeader(kindFragment, l.id, l.peerConn.framesSent()+1) },
 	} {

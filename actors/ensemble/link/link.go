@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/silence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -19,8 +20,12 @@ import (
 type Options struct {
 	Network *Network
 	Peer    wire.ServerID
-	// PeerTimeout is how long a peer may be silent before its link goes down.
+	// PeerTimeout is how long a peer may be silent before its link goes down, unless Silences keeps it.
 	PeerTimeout time.Duration
+	// Silences is shared by all links of a server. If it is nil, no silent link is kept.
+	Silences *Silences
+	// OnSilenceChanged is called when this link has changed the state of Silences. It may be nil.
+	OnSilenceChanged func()
 	// IsOptional reports whether only the peer needs the link. It may be nil.
 	IsOptional func() bool
 	// IsStandby reports whether the link only stands by for the next election, and so needs fewer heartbeats. It may be nil.
@@ -84,6 +89,13 @@ type Link struct {
 	lastHeardAt       time.Duration // when data from the peer were last noticed, on the link's pause-free clock
 	framesAcked       uint64        // number of frames that the peer says it has received
 	ackedAt           uint64        // when the peer first reported that count, in ms on its clock; 0 if never
+	unheardFor        time.Duration // how long the peer has received nothing, according to its last heartbeat
+	peerIsCutOff      bool          // according to its last heartbeat
+	isSilent          bool          // the link has timed out, and is kept
+	checksPaths       bool          // see other_path.go
+	hasOtherPath      bool
+	pathRoundTrip     time.Duration // measured only while the link is overdue
+	limitsBackoff     bool
 	stateChangedAt    time.Duration // when the stream or the link last went up or down
 	backoff           time.Duration
 	redials           uint64
@@ -92,6 +104,9 @@ type Link struct {
 
 // New returns the actor for a link.
 func New(o Options) *Link {
+	if o.Silences == nil {
+		o.Silences = NewSilences(silence.Options{PeerTimeout: o.PeerTimeout})
+	}
 	return &Link{o: o, id: randomID(), log: o.Log.With().Int64("peer", int64(o.Peer)).Logger()}
 }
 
@@ -138,6 +153,8 @@ func (l *Link) Receive(c actor.Context) {
 		if l.o.OnBandwidthProbe != nil {
 			l.o.OnBandwidthProbe(c, m.passed)
 		}
+	case *pathsChecked:
+		l.onPathsChecked(m)
 	case *redial:
 		l.onRedial(m)
 	case *Disconnect:

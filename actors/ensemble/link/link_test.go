@@ -255,8 +255,15 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 // TestLink_ToleratesDelayedHeartbeats: heartbeats may arrive late, so the peer's receive timeout is measured by their
 // send times, not by their arrival times.
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
-	l := &Link{o: Options{PeerTimeout: time.Second}, peerConn: &peerConn{out: outboundState{sent: 100}}}
-	say := func(received, at uint64) error { return l.onHeartbeat(heartbeat{received, at, false}) }
+	l := New(Options{PeerTimeout: time.Second})
+	l.peerConn = &peerConn{out: outboundState{sent: 100}}
+	say := func(received, at uint64) error {
+		l.lastHeardAt = l.clock.now
+		if err := l.onHeartbeat(heartbeat{received: received, sentAtMillis: at}); err != nil {
+			return err
+		}
+		return l.checkSilence()
+	}
 	l.clock.now = time.Hour
 	for _, ok := range [][2]uint64{{0, 5000}, {0, 5900}, {10, 6500}, {10, 7400}, {100, 9000}, {10, 10_500}, {100, 10_000}} {
 		if err := say(ok[0], ok[1]); err != nil {

@@ -40,6 +40,11 @@ type (
 		nonce uint64
 		cause error
 	}
+	// pathsChecked is the result of checkPaths for the link with a nonce.
+	pathsChecked struct {
+		nonce        uint64
+		hasOtherPath bool
+	}
 	// bandwidthProbed reports how this server does in a probe that the peer has sent or requested.
 	bandwidthProbed struct{ passed bool }
 	// inboundClosed reports that a stream from the peer has ended.

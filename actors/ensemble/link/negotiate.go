@@ -86,9 +86,11 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	packets := newPacketConn(conn, socket)
 	defer context.AfterFunc(ctx, packets.cancel)()
 	socket.SetNonblocking()
+	sentAt := time.Now()
 	_, _ = io.WriteString(conn, tcpPreface)                        // if this fails, so does the read
 	defer time.AfterFunc(4*p.dialTimeout(), packets.cancel).Stop() // the read deadline covers only the first byte
 	answer, err := readPreface(packets.reader)
+	p.prefaceTime.Store(int64(time.Since(sentAt)))
 	switch {
 	case err == nil && string(answer) == tcpPreface:
 		return newTCPOutbound(ctx, packets, socket, &p.spare), nil
@@ -99,6 +101,15 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	}
 	packets.cancel()
 	return nil, err
+}
+
+// roundTrip estimates the round-trip time of the outbound stream's path. It is 0 on a path that no timeout has to allow for.
+func (p *peerConn) roundTrip() time.Duration {
+	measured := time.Duration(p.prefaceTime.Load())
+	if measured < stepTimeout/2 {
+		return 0
+	}
+	return min(measured, stepTimeout<<maxTimeoutDoublings)
 }
 
 // readPreface reads until it has all of tcpPreface or a byte that differs from it, and returns what it has read.
@@ -130,6 +141,7 @@ func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (net.C
 		p.dialFailed(err)
 		return nil, nil, err
 	}
+	p.dialed.Store(c.Socket)
 	return &outboundConn{Outbound: c, peerConn: p}, c.Socket, nil
 }
 
@@ -170,6 +182,7 @@ type streamOrigin struct {
 func (n *Network) serveLink(accepted *quorumport.Inbound) {
 	origin := streamOrigin{accepted.RemoteAddr(), &inboundConn{Inbound: accepted}}
 	preface, _ := readPreface(accepted.Stream) // after an error, gRPC's read fails too, and it closes the connection
+	accepted.RestartExpiry()
 	if string(preface) == tcpPreface && !n.o.grpcOnly {
 		n.serveTCP(origin)
 		return

@@ -38,9 +38,11 @@ type NetworkOptions struct {
 	// LocalAddress is the source address of outbound connections. If it is "", the kernel picks one.
 	LocalAddress string
 	Security     quorumport.Security
-	// PeerTimeout is how long a peer may be silent before its link goes down. A dial whose round trip takes longer is
+	// PeerTimeout is how long a peer may be silent before its link times out. Most dials whose round trip takes longer are
 	// aborted. 0 means no limit.
 	PeerTimeout time.Duration
+	// MaxSilence is how long a link that has timed out may be kept: see package silence.
+	MaxSilence time.Duration
 	// Dial opens the connections of links. If it is nil, net.Dialer is used.
 	Dial     func(ctx context.Context, peer wire.ServerID, addr string) (net.Conn, error)
 	Log      zerolog.Logger

@@ -24,10 +24,10 @@ func (l *linkedPeers) UnlinkedMembers() (ids []wire.ServerID) {
 	return ids
 }
 
-// lacksLink reports whether the link to another member is down, although there should be one.
+// lacksLink reports whether the link to another member is down or silent, although there should be one.
 func (l *linkedPeers) lacksLink(id wire.ServerID) bool {
 	self := l.o.Config.MyID
-	return id != self && l.o.Network.PeerHello(id) == nil && !l.view.QuorumConfig().BothObserve(self, id)
+	return id != self && !l.o.Network.IsHeard(id) && !l.view.QuorumConfig().BothObserve(self, id)
 }
 
 // observerDetails returns the details of all observers if the given process is one of them, and otherwise nil.
@@ -63,7 +63,7 @@ func (l *linkedPeers) OthersAreQuorum() bool {
 	config := l.view.QuorumConfig()
 	linked := make(map[wire.ServerID]bool)
 	for _, id := range config.AllVoters() {
-		linked[id] = id != l.o.Config.MyID && l.o.Network.PeerHello(id) != nil
+		linked[id] = id != l.o.Config.MyID && l.o.Network.IsHeard(id)
 	}
 	return config.Quorum().IsQuorum(linked)
 }

@@ -178,6 +178,7 @@ func (p *Peer) onQuorumRulesChanged(c actor.Context, next quorum.Config) {
 func (p *Peer) announceMembership(c actor.Context) {
 	c.Send(p.elector, &elector.ConfigChanged{Config: p.servers()})
 	p.connect(c)
+	p.reviewSilence(c)
 	if p.node.IsServing() {
 		p.o.OnRoleChange(p.mode())
 	}

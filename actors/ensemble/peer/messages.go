@@ -12,7 +12,7 @@
 //	link --up, down, heard--> peer
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection--> elector --Elected, LeaderLost--> peer
 //	peer --Received, PeerDisconnected, Shutdown, OwnLocalSessions--> role --Serving, Ended, SnapshotReceived--> peer
-//	peer --Serving, ServingReadOnly, Unavailable, Suspended, TurnAwayClients, RestartFromSnapshot, Stopped--> replica
+//	peer --Serving, ServingReadOnly, Unavailable, Suspended, CutOff, TurnAwayClients, RestartFromSnapshot, Stopped--> replica
 package peer
 
 import (
@@ -42,6 +42,8 @@ type (
 	}
 	// bandwidthProbed has the argument of node.Machine.OnBandwidthProbe.
 	bandwidthProbed struct{ passed bool }
+	// silenceChanged says that the state of link.Silences has changed.
+	silenceChanged struct{}
 	// linkDown says that the link to another server is disconnected.
 	linkDown struct {
 		peer               wire.ServerID

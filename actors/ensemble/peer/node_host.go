@@ -31,13 +31,18 @@ type host struct {
 
 // perform executes the node state machine's effects, after publishing its status to the links' goroutines.
 func (p *Peer) perform(c actor.Context, effects []node.Effect) {
-	status := p.node.Status()
-	p.status.Store(&status)
+	p.publishStatus()
 	if p.o.OnLeftBehind != nil {
 		p.o.OnLeftBehind(p.node.IsLeftBehind())
 	}
 	node.PerformEffects(p.node, host{p, c}, effects)
+	p.reviewSilence(c)
 	p.reviewClientWait(c)
+}
+
+func (p *Peer) publishStatus() {
+	status := p.node.Status()
+	p.status.Store(&status)
 }
 
 func (p *Peer) localState() node.LocalState {

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
+	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
@@ -22,6 +23,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/origin"
+	"troupe/cluster/silence"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -48,7 +50,9 @@ type Options struct {
 	OnLostWrites      func([]peermsg.LostWrites) // performs node.ReportLostWrites; nil for a standalone server
 	OnLeftBehind      func(bool)                 // called with node.Machine.IsLeftBehind; may be nil
 	RoleMayBeStale    func() bool                // see stall.Verdict; any goroutine may call it; may be nil
+	OnCutOff          func(health.Reason)        // called with why the server is cut off, and with the zero Reason when it no longer is
 	PeerTimeout       time.Duration
+	MaxSilence        time.Duration // see silence.Options
 	ReadOnlyOptions   ReadOnlyOptions
 	Node              node.Options // options of the node state machine; the peer sets the server id and the read-only delay
 }
@@ -79,6 +83,7 @@ type Peer struct {
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
 	deadlines         role.Deadlines              // from when this server last led; dropped once it serves again
 	clientWait        node.ClientWait
+	silences          *link.Silences
 	started           time.Time
 	bootstrapState
 }
@@ -92,7 +97,8 @@ func New(o Options) *Peer {
 		standaloneMembers: make(map[wire.ServerID]time.Time), listedRules: make(map[wire.ServerID]peermsg.ListedRule),
 		recoveries:     make(map[wire.ServerID]*peermsg.Recovery),
 		bootstrapState: newBootstrapState(), node: node.New(o.Node),
-		clientWait: node.ClientWait{PeerTimeout: o.PeerTimeout}, started: time.Now()}
+		clientWait: node.ClientWait{PeerTimeout: o.PeerTimeout, MaxWait: o.MaxSilence}, started: time.Now()}
+	p.silences = link.NewSilences(silence.Options{Self: o.Self, PeerTimeout: o.PeerTimeout, MaxSilence: o.MaxSilence})
 	p.position.RestoreRetainedState(o.RecoveredLog)
 	p.clusterVersion.Store(uint32(o.RecoveredLog.ClusterVersion))
 	return p
@@ -156,7 +162,7 @@ func (p *Peer) Receive(c actor.Context) {
 	case *role.SnapshotReceived:
 		// The leader's quorum rules must be durable before its snapshot is.
 		c.Send(p.o.Log, &txlog.Barrier{To: c.Parent(), Message: &RestartFromSnapshot{Finish: m.Finish}})
-	case *timer, *probeAnswered, *queryAnswered, *addressesDiscovered, *probeReceived, *bandwidthProbed, *actor.Stopping:
+	case *timer, *silenceChanged, *probeAnswered, *queryAnswered, *addressesDiscovered, *probeReceived, *bandwidthProbed, *actor.Stopping:
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
@@ -179,6 +185,8 @@ func (p *Peer) receiveNode(c actor.Context) {
 	case *timer:
 		p.perform(c, m.event())
 		p.reviewOptionalLinks(c)
+	case *silenceChanged:
+		p.perform(c, nil)
 	case *probeAnswered:
 		p.onProbeAnswered(c, m)
 	case *bandwidthProbed:

@@ -15,6 +15,7 @@ import (
 	"troupe/actors/inject"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -67,6 +68,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 		o.Senders = p.senders
 		o.Zab.Flags = p.recordFlags()
 		o.Deadlines = p.deadlines
+		o.IsCutOff = p.silences.IsCutOff
 		p.role = p.spawn(c, "leader", func() actor.Actor { return leader.New(o) })
 	} else {
 		o := p.o.Follower
@@ -75,6 +77,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 		o.Zab.LeaderClusterVersion = p.clusterVersions[f.Leader]
 		o.Zab.LeaderListed = p.listedRules[f.Leader]
 		o.LeaderRecovery = p.recoveries[f.Leader]
+		o.IsCutOff = p.silences.IsCutOff
 		o.Zab.Leader = f.Leader
 		o.Zab.JoinID = p.node.NextJoinID(f.Leader, inject.Wall().UnixNano())
 		o.Zab.Voter = p.servers().IsVoter(p.o.Self)
@@ -130,6 +133,7 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 
 func (p *Peer) suspend(c actor.Context) {
 	p.o.OnRoleChange(state.RoleNone)
+	p.o.OnCutOff(health.Reason{})
 	c.Send(c.Parent(), &Suspended{})
 }
 

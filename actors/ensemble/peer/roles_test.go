@@ -15,6 +15,7 @@ import (
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/state"
+	"troupe/cluster/health"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -56,7 +57,7 @@ func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
 		}
 	})
 	return Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID,
-		OnRoleChange: func(state.Role) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
+		OnRoleChange: func(state.Role) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {}, OnCutOff: func(health.Reason) {},
 		Leader: leader.Options{Log: log.PID, Tree: nodes.PID, Zab: zab.Options{Self: 1}, TickTime: time.Hour,
 			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {},
 			SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}

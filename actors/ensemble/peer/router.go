@@ -40,6 +40,8 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	o.OnReachable = func(_ actor.Context, open bool) { r.tellPeer(&portStatus{id, open}) }
 	o.IsOptional = func() bool { return p.isOptional(id) }
 	o.IsStandby = func() bool { return p.status.Load().FollowsAnotherThan(id) }
+	o.Silences = p.silences
+	o.OnSilenceChanged = func() { r.tellPeer(&silenceChanged{}) }
 	o.OnUp = r.onUp
 	o.OnDown = r.onDown
 	o.OnBandwidthProbe = func(c actor.Context, passed bool) { c.Send(c.Parent(), &bandwidthProbed{passed}) }
@@ -121,10 +123,11 @@ func received(from wire.ServerID, m peermsg.PeerMessage) *role.Received {
 
 // onPeerMessage handles a message of another server, or passes it on to the elector or the role.
 func (p *Peer) onPeerMessage(c actor.Context, m *messageReceived) {
+	pass, answer := p.node.Received(m.from, m.message)
 	if n, ok := m.message.(*peermsg.Notification); ok {
 		c.Send(p.elector, &elector.Received{From: m.from, Notification: n})
+		p.reviewSilence(c)
 	}
-	pass, answer := p.node.Received(m.from, m.message)
 	if answer != nil {
 		p.send(answer.To, answer.Message)
 	}

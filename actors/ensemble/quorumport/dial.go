@@ -30,7 +30,7 @@ type Target struct {
 	ForLink      bool // the connection is for a link, and not for a request
 	// StepTimeout, unless it is 0, limits the TCP handshake. The connection then has a read deadline of twice that time.
 	StepTimeout time.Duration
-	// MaxRoundTrip, unless it is 0, aborts a slower attempt: see ErrRTTTooHigh.
+	// MaxRoundTrip, unless it is 0, aborts most slower attempts: see ErrRTTTooHigh.
 	MaxRoundTrip time.Duration
 	// Connect, if set, replaces the TCP dial. It is for tests.
 	Connect func(context.Context) (net.Conn, error)
@@ -106,7 +106,11 @@ func (d Dialer) connect(ctx context.Context, t Target) (net.Conn, error) {
 		interval = LinkRedialInterval
 	}
 	return dialHedged(ctx, interval, func(ctx context.Context, turn int) (net.Conn, error) {
-		return d.dialOnce(ctx, t.Address, t.FirstAddress+turn, t.MaxRoundTrip)
+		maxRoundTrip := t.MaxRoundTrip
+		if turn%unlimitedTurns == 0 {
+			maxRoundTrip = 0
+		}
+		return d.dialOnce(ctx, t.Address, t.FirstAddress+turn, maxRoundTrip)
 	})
 }
 

@@ -28,6 +28,7 @@ type Inbound struct {
 	read        atomic.Int64      // bytes read before the connection was trusted
 	trusted     atomic.Bool
 	expiry      *time.Timer // nil unless the connection counts against its quota; guarded by Port.mu
+	restarts    int         // of expiry; guarded by Port.mu
 	expiryCause atomic.Pointer[error]
 }
 
@@ -71,6 +72,19 @@ func (c *Inbound) expire() {
 
 // SetExpiryCause sets what is logged if the handshake times out.
 func (c *Inbound) SetExpiryCause(err error) { c.expiryCause.Store(&err) }
+
+// maxExpiryRestarts allows for the steps before a link's Hello: its preface, and its connect request.
+const maxExpiryRestarts = 2
+
+// RestartExpiry gives a member's address the whole timeout for the next step of its handshake, which takes a round trip.
+func (c *Inbound) RestartExpiry() {
+	c.port.mu.Lock()
+	defer c.port.mu.Unlock()
+	if c.quota == memberQuota && c.restarts < maxExpiryRestarts && c.expiry != nil && c.expiry.Stop() {
+		c.restarts++
+		c.expiry.Reset(c.port.o.HandshakeTimeout)
+	}
+}
 
 // StopExpiry stops the handshake's timeout. The other limits remain.
 func (c *Inbound) StopExpiry() {

@@ -17,8 +17,12 @@ const (
 	requestRedialInterval = 250 * time.Millisecond
 )
 
-// ErrRTTTooHigh aborts a dial whose round trip exceeds Target.MaxRoundTrip. Such a connection may stay slow even after the
-// network has recovered, so another dial has to replace it.
+// unlimitedTurns is the interval of the attempts to which Target.MaxRoundTrip does not apply, since the path may be that slow.
+// It is prime, so that they rotate through a peer's addresses.
+const unlimitedTurns = 11
+
+// ErrRTTTooHigh aborts an attempt whose round trip exceeds Target.MaxRoundTrip, which bounds the sockets that wait for a
+// silent peer.
 var ErrRTTTooHigh = errors.New("the round-trip time to the peer exceeds the peer timeout")
 
 // dialOnce makes one connection attempt, trying each of the server's addresses and IPs until one answers. turn selects

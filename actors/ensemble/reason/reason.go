@@ -169,6 +169,8 @@ const (
 	LatentCorruption
 	// RootACLPending says that a container admits no client until it has restricted the root ACL. The argument is the obstacle.
 	RootACLPending
+	// QuorumSilent says that the server hears no quorum, and keeps its role for now.
+	QuorumSilent
 	// QuorumMayBeLost follows NoQuorum on a server that has had a leader.
 	QuorumMayBeLost
 	// RecoveryWaiting says that the first election after a recovery waits for voters. The argument lists their ids.
@@ -243,6 +245,8 @@ var reasonTexts = [numKinds]reasonText{
 	FormerQuorumLost: {"membership_mismatch",
 		linesNotInEffect + ", and the previous voters have no quorum: the missing ones (%v) may have later writes",
 		"start the missing voters. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
+	QuorumSilent: {"no_quorum", "too few voters answer; this server keeps its role for up to syncLimit ticks, and writes wait",
+		"check the network between the servers"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},

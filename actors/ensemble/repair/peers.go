@@ -51,13 +51,12 @@ func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	if low := log.TrimmedZxid(); low != 0 && len(ends) < wal.MaxListedEpochs {
 		ends = append(ends, low)
 	}
-	role := r.State.Role()
 	h.ClusterID = log.ClusterID()
 	h.LastZxidPerEpoch = ends
 	h.History = log.EpochHistory()
 	h.LogIntact = log.IsIntact()
 	h.LogLost = !log.IsIntact()
-	h.Serving = h.LogIntact && role.HasQuorum()
+	h.Serving = h.LogIntact && r.State.HasQuorum()
 	return h
 }
 

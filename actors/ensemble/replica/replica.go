@@ -29,6 +29,7 @@ import (
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
 	"troupe/cluster/sessions"
 	"troupe/persistence"
 	"troupe/wire"
@@ -106,6 +107,7 @@ type Options struct {
 	Network         *link.Network // nil for a standalone server
 	ProcessID       uint64        // identifies this OS process; restarts of the replica do not change it
 	RolloverCounter uint32        // the zxid counter at which the epoch rolls over; 0 selects the default
+	MaxSilence      time.Duration // see silence.Options
 	// The next two tell the stall monitor about the other servers. Both may be nil.
 	OthersAreQuorum *atomic.Pointer[func() bool] // gets members.Ensemble.OthersAreQuorum
 	OnLeftBehind    func(bool)                   // see peer.Options
@@ -168,7 +170,7 @@ func (r *Replica) Receive(c actor.Context) {
 		}
 	case *peer.Unavailable:
 		r.o.State.SetUnavailableReason(m.Why)
-	case *role.TurnAwayClients:
+	case *role.TurnAwayClients, *role.CutOff:
 		r.notifyParent(c, m)
 	case *peer.Suspended:
 		r.notifyParent(c, &Suspended{})
@@ -230,6 +232,8 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 	options.ReadOnlyOptions = r.readOnlyOptions()
 	options.Node = r.nodeOptions()
 	options.PeerTimeout = cfg.PeerTimeout
+	options.MaxSilence = r.o.MaxSilence
+	options.OnCutOff = r.o.State.SetCutOff
 	options.Leader.MaxSnapshotTransfers = cfg.MaxSnapSyncs
 	options.LocalSessions = r.newLocalSessions(options.Self)
 	options.Leader.LocalSessions = options.LocalSessions != nil
@@ -332,6 +336,7 @@ func (r *Replica) onClose(c actor.Context) {
 
 func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	r.ending = false
+	r.o.State.SetCutOff(health.Reason{})
 	if m.replaced && r.failure == nil {
 		r.failure = m.err
 	}

@@ -77,6 +77,9 @@ type (
 	// TurnAwayClients disconnects the clients that wait for a leader, because this server will not serve them soon. It
 	// reaches the gateway by the same path as Serving and Suspended, so that the three stay in order.
 	TurnAwayClients struct{}
+	// CutOff says that the server goes on serving although it hears no quorum, or that it hears one again. The peer sends it
+	// to the gateway, by the same path as TurnAwayClients.
+	CutOff struct{ IsCutOff bool }
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
 	// ConfigChanged says that a reconfiguration was committed.

@@ -13,6 +13,7 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
+	"troupe/cluster/health"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -26,7 +27,14 @@ func startInterruptible(t *testing.T, config ...string) *ensemble {
 
 func (e *ensemble) awaitNoLeaderAt(server int) {
 	e.Helper()
-	wait.Within(e.T, waitTimeout, "the server has lost its leader", func() bool { return !e.serves(server) })
+	wait.Within(e.T, waitTimeout, "the server does not hear its leader", func() bool { return !e.hasQuorum(server) })
+}
+
+func (e *ensemble) hasQuorum(server int) bool {
+	e.Helper()
+	metrics, err := e.Servers[server].FourLetterWord(wait.WithTimeout(e.T, waitTimeout), "mntr")
+	require.NoError(e.T, err)
+	return strings.Contains(metrics, "zk_has_quorum\t1\n")
 }
 
 func (e *ensemble) awaitSuccessor(leader int) {
@@ -120,5 +128,38 @@ func TestInterruption_AbandonedWriteIsNeverApplied(t *testing.T) {
 				t.Error("the abandoned write was applied after its client had found it missing")
 			}
 		})
+	}
+}
+
+// TestInterruption_SilenceOfAllServersChangesNothing: the servers report the outage, but keep their roles, and serve a client
+// that has arrived meanwhile.
+func TestInterruption_SilenceOfAllServersChangesNothing(t *testing.T) {
+	e := startInterruptible(t)
+	leader := e.leader()
+	elections := e.elections(leader)
+	for _, i := range e.others() {
+		e.Isolate(i)
+	}
+	for _, i := range e.others() {
+		e.awaitReport(i, "no quorum, and no safe stop", func(r health.Report) bool {
+			return r.Status == health.Unavailable && r.ReasonCode == "no_quorum" && r.CanStop(r.ReportedBy) != nil
+		})
+	}
+	connected := make(chan error)
+	go func() {
+		conn, err := client.Dial(e.ctx, client.Options{Servers: []string{e.Addr(leader)}, SessionTimeout: waitTimeout, ConnectTimeout: waitTimeout})
+		if err == nil {
+			conn.Abandon()
+		}
+		connected <- err
+	}()
+	e.never("a server leaves its role", 2*time.Second, func() bool { return !e.serves(0) || !e.serves(1) || !e.serves(2) })
+	e.Heal()
+	if err := <-connected; err != nil {
+		t.Errorf("the client that connected during the silence got %v", err)
+	}
+	e.awaitReport(leader, "healthy", func(r health.Report) bool { return r.Status == health.Healthy })
+	if e.mode(leader) != "leader" || e.elections(leader) != elections {
+		t.Error("the silence has caused an election")
 	}
 }

@@ -116,11 +116,13 @@ func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 }
 
 // TestPartition_IsolatedLeaderStepsDown silently partitions the leader in one direction and, with TROUPE_LONG, in the
-// other and in both. The others elect a new leader, the old one stops serving, and it rejoins afterwards.
+// other and in both. The others elect a new leader, the old one stops serving after syncLimit, and it rejoins afterwards.
 func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
+	spec := mesh.Spec{Partitionable: true}
+	spec.Config = []string{"syncLimit=3"}
+	e := start(t, withDefaultPeerTimeout(spec))
 	l := e.load(6, 10)
 	cuts := []func(leader int){
 		func(leader int) { // the leader can send, but not receive

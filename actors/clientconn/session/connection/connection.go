@@ -87,6 +87,9 @@ type Conn struct {
 	leader         sessions.LeaderInfo
 	leaderState    leaderState
 	round          int  // counts the changes of leaderState, so that stale timers and answers are ignored
+	isCutOff       bool // see SetCutOff
+	cutOffAt       time.Time
+	cutOffTimerID  int  // counts downwards, so that it never equals a round
 	reliesOnLeader bool // the session was resumed without a claim, and the barrier is still pending
 	writes         unansweredWrites
 	interruptedAt  time.Time // since when no leader has taken the connection's writes; zero while one does

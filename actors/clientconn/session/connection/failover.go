@@ -70,6 +70,9 @@ func (c *Conn) leaderWait(now time.Time) time.Duration {
 
 // LeaderWaitElapsed handles the end of a WaitForLeader. If a new leader is already known, the client stays connected.
 func (c *Conn) LeaderWaitElapsed(timerID int, do []Effect) []Effect {
+	if c.isCutOffWait(timerID) {
+		return c.disconnect(closeWithReason(NoLeader), do)
+	}
 	if timerID != c.round {
 		return do
 	}
@@ -89,6 +92,7 @@ func (c *Conn) stopWaiting(why Reason, do []Effect) []Effect {
 // LeaderFound begins to resume the connection under a leader. Even without unanswered writes, the connection first waits
 // for the tree, which may have found that the session has moved.
 func (c *Conn) LeaderFound(do []Effect) []Effect {
+	c.isCutOff = false
 	switch {
 	case c.readOnly && c.state < Ending:
 		return c.closeAfterFlush(closeWithReason(ReadOnlyModeEnded), do)

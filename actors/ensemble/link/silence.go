@@ -1,0 +1,137 @@
+package link
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"troupe/actors/ensemble/quorumport"
+	"troupe/cluster/backlog"
+	"troupe/cluster/silence"
+	"troupe/wire"
+)
+
+// Silences is the silence.Monitor that the links of a server share. Any goroutine may call its methods. The links do not
+// ask their owner, because they must time out even if that is stuck.
+type Silences struct {
+	mu      sync.Mutex
+	monitor *silence.Monitor
+	state   silence.State
+}
+
+// NewSilences returns the Silences of a server without links.
+func NewSilences(o silence.Options) *Silences {
+	return &Silences{monitor: silence.New(o)}
+}
+
+// SetRole calls the Monitor's method, and returns the resulting State.
+func (s *Silences) SetRole(r silence.Role) silence.State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.monitor.SetRole(r)
+	s.state = s.monitor.State()
+	return s.state
+}
+
+// IsCutOff returns that field of the State.
+func (s *Silences) IsCutOff() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state.IsCutOff
+}
+
+func (s *Silences) needsReplies() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.monitor.NeedsReplies()
+}
+
+// updateMonitor tells the owner if the State changes.
+func (l *Link) updateMonitor(change func(*silence.Monitor)) {
+	s := l.o.Silences
+	s.mu.Lock()
+	change(s.monitor)
+	before := s.state
+	s.state = s.monitor.State()
+	changed := !s.state.Equal(before)
+	s.mu.Unlock()
+	if changed && l.o.OnSilenceChanged != nil {
+		l.o.OnSilenceChanged()
+	}
+}
+
+// checkSilence returns an error if the link has been silent for too long.
+func (l *Link) checkSilence() error {
+	seen := silence.Link{
+		Now: l.clock.now, Silence: max(l.heardAgo(), l.unheardFor), Timeout: l.silenceLimit(),
+		PeerWaits: l.peerWaits(), PeerIsCutOff: l.peerIsCutOff, HasOtherPath: l.hasOtherPath,
+	}
+	if l.limitsBackoff {
+		seen.MaxRetransmitPause = quorumport.MaxRetransmitPause()
+	}
+	var keep bool
+	l.updateMonitor(func(m *silence.Monitor) { keep = m.Observe(l.o.Peer, seen) })
+	switch {
+	case keep:
+		l.setSilent(seen.IsSilent())
+		return nil
+	case l.heardAgo() > seen.Timeout:
+		return fmt.Errorf("the peer timed out: nothing received for %v", l.heardAgo().Truncate(l.clock.tick))
+	}
+	return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; "+
+		"check the network from this server to the peer", l.unheardFor.Milliseconds())
+}
+
+// peerWaits reports whether the peer's release keeps silent links too.
+func (l *Link) peerWaits() bool { return l.peerHello.LinkVersions.High >= linkVersionWaits }
+
+// heardAgo returns for how long the peer's data have been due.
+func (l *Link) heardAgo() time.Duration { return max(l.clock.now-l.lastHeardAt, 0) }
+
+// setSilent publishes whether the link is kept although it has timed out. Its delays so far are then no backlog.
+func (l *Link) setSilent(silent bool) {
+	if silent == l.isSilent {
+		return
+	}
+	l.isSilent = silent
+	p := l.peerConn
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.out.estimator.Restart()
+	p.out.estimate = backlog.Estimate{IsSilent: silent}
+}
+
+// sockets returns the connections of a link that is up. One is closed once the streams have merged.
+func (l *Link) sockets() []*quorumport.Socket {
+	if dialed := l.peerConn.dialed.Load(); dialed != nil {
+		return []*quorumport.Socket{&l.in.conn.Socket, dialed}
+	}
+	return []*quorumport.Socket{&l.in.conn.Socket}
+}
+
+// adaptToPath tunes a link to its round-trip time while it is overdue.
+//
+// On a fast path, TCP then retransmits often, so that the link resumes soon after the network. On a slow one that would
+// collapse TCP's window, and data would arrive only once per round trip. They do that anyway for some time after the path has
+// slowed down, so the link's timeout allows for it.
+func (l *Link) adaptToPath() {
+	l.pathRoundTrip = 0
+	if l.isOverdue() {
+		for _, s := range l.sockets() {
+			l.pathRoundTrip = max(l.pathRoundTrip, s.RoundTrip())
+		}
+	}
+	limit := l.isOverdue() && l.pathRoundTrip < quorumport.MaxRetransmitPause()/2
+	if limit == l.limitsBackoff {
+		return
+	}
+	l.limitsBackoff = limit
+	for _, s := range l.sockets() {
+		s.LimitRetransmitPause(limit)
+	}
+}
+
+// IsHeard reports whether the link to a peer is up, and not silent.
+func (n *Network) IsHeard(id wire.ServerID) bool {
+	return n.PeerHello(id) != nil && !n.Backlog(id).IsSilent
+}
