@@ -32,6 +32,8 @@ const (
 	MixedVersionCompatibility Invariant = "versions"
 	MembershipSafety          Invariant = "members"
 	Liveness                  Invariant = "progress"
+	NoNeedlessElection        Invariant = "needless election"
+	PromptFailover            Invariant = "failover"
 	NoPanicOrDecodeError      Invariant = "soundness"
 
 	NoSplitBrain                Invariant = "one writable group"
@@ -77,6 +79,8 @@ var Invariants = []struct {
 	{MembershipSafety,
 		"in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
 	{Liveness, "after the last fault, all servers serve and converge to equal trees"},
+	{NoNeedlessElection, "a silence shorter than syncLimit ends no leadership, unless a quorum could elect another leader meanwhile"},
+	{PromptFailover, "a quorum replaces a silent leader after peerTimeout, and the clients of a server that is cut off move after syncLimit"},
 	{NoPanicOrDecodeError, "nothing panics, and everything that a server encodes can be decoded"},
 
 	{NoSplitBrain, "without a partition, one leader accepts writes; a stale sole voter stops within ten seconds of reaching its ensemble"},

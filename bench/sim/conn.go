@@ -31,6 +31,8 @@ type conn struct {
 	earlierWrites   int                      // for the checker: the client's counter when it connected
 	leaderLostAt    time.Duration            // for the checker: when the server lost its leader, as far as the connection has been told
 	isInterrupted   bool                     // for the checker: no leader has taken the connection's writes since leaderLostAt
+	isCutOff        bool                     // for the checker: the wait has begun before the server's role has ended
+	cutOffAt        time.Duration            // for the checker
 	mayBeTurnedAway bool                     // for the checker: the server's tree is being replaced, or may be wrong
 	resubmissions   int
 	closed          bool
@@ -259,11 +261,14 @@ func (c *conn) tellLeaderLost(at, frozenFor time.Duration) {
 		return
 	}
 	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
+		if c.isCutOff {
+			at = c.cutOffAt
+		}
 		if !c.isInterrupted || at-frozenFor < c.leaderLostAt {
 			c.leaderLostAt = at - frozenFor
 		}
 		c.isInterrupted = c.State() >= connection.Serving
-		c.NoteInterruption(c.clock().Add(-frozenFor))
+		c.NoteInterruption(c.CutOffSince(c.clock()).Add(-frozenFor))
 		c.performEffects(c.LeaderLost(c.clock(), nil))
 	})
 }
@@ -274,6 +279,7 @@ func (c *conn) leaderFound(term int) {
 	}
 	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
 		c.roleID = term
+		c.isCutOff = false
 		if term == c.node.roleID {
 			c.sessionHandler = c.node.clients
 		}

@@ -26,7 +26,8 @@ func (c *conn) turnAway() {
 		return
 	}
 	n := c.node
-	c.mayBeTurnedAway = c.mayBeTurnedAway || n.receiving || n.machine.Halted() || n.machine.NeedSnapshot()
+	wasLongCutOff := n.cutOffAt > 0 && n.w.now-n.cutOffAt >= n.w.params.syncTimeout*95/100
+	c.mayBeTurnedAway = c.mayBeTurnedAway || wasLongCutOff || n.receiving || n.machine.Halted() || n.machine.NeedSnapshot()
 	c.schedule(&c.fromServer, n.w.randUpTo(maxActorDelay), func() { c.performEffects(c.TurnAway(nil)) })
 }
 
@@ -45,6 +46,9 @@ func (c *conn) mayDisconnect(why connection.Reason) bool {
 	p := &c.node.w.params
 	const clockTolerance = 0.95
 	waited := time.Duration(float64(c.node.w.now-c.leaderLostAt) / clockTolerance)
+	if c.isCutOff {
+		waited = max(waited, time.Duration(float64(c.node.w.now-c.cutOffAt)/clockTolerance))
+	}
 	closesSession := slices.ContainsFunc(c.client.open, func(o op) bool { return o.kind >= closingSession })
 	switch {
 	case c.readOnly, why == connection.UnknownOperation, why == connection.ClientSilent, why == stuckServer:

@@ -17,6 +17,7 @@
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
 //	interruptions.go                   short faults under the default timeouts, and second failures during a resubmission
+//	silences.go, silent_links.go       silences that end; the servers' decisions about silent links, and TCP's backoff
 //	resize.go                          rolling edits of the server.N lines
 //	stuck_parts.go                     a server whose parts stall separately
 //	bandwidth.go, link.go              ports and links with a bandwidth; frames, heartbeats and backlog estimates

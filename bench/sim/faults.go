@@ -140,7 +140,7 @@ func (w *world) cutUnnoticed(p *serverPair, n *node, d time.Duration) {
 	p.block(0, 2*late+d, late)
 	p.block(1, 2*late+d, late)
 	w.after(late, func() {
-		if seen := [2]time.Duration{}; s != nil {
+		if seen := [2]time.Duration{}; s != nil && !w.o.KeepsSilentLinks {
 			seen[p.side(n)] = late
 			s.sever(seen)
 		}

@@ -266,6 +266,7 @@ func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
 	w.checkHolderWasTold(id)
+	w.checkExpiredWithQuorum(n, id)
 	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.lastHeardAt[n.slot] < l.granted[n.slot]*95/100 {
 		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v",
 			n, id, l.granted[n.slot], l.lastHeardAt[n.slot])

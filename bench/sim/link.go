@@ -138,6 +138,9 @@ func (n *node) reportBacklogs() {
 		if s := n.streams[id]; s != nil && !s.broken {
 			e = s.transmitters[1-s.pair.side(n)].estimate
 		}
+		if s := n.streams[id]; s != nil && s.ends[s.pair.side(n)].isSilent {
+			e = backlog.Estimate{IsSilent: n.w.o.PlantedBug != ExpireSessionsWithoutQuorum}
+		}
 		n.leader.Step(zab.LinkBacklog{Peer: id, Estimate: e}, nil) // it has no effects
 	}
 }

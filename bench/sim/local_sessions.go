@@ -109,6 +109,9 @@ func (n *node) isLocal(id wire.SessionID) bool {
 
 // tickLocal closes the server's local sessions that have expired.
 func (n *node) tickLocal() {
+	if n.machine.IsCutOff() {
+		return
+	}
 	for _, id := range n.clients.Tick(n.now()) {
 		n.w.locals.onExpired(n, id)
 		n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})

@@ -70,6 +70,9 @@ var detectedBy = map[PlantedBug]Options{
 	ResubmitAppliedWrites:         {Scenario: Interruptions},
 	ResubmitInReverse:             {Scenario: Interruptions},
 	DisconnectWriters:             {Scenario: Interruptions},
+	CloseLinksWithoutQuorum:       {Scenario: Silences},
+	KeepSilentLeader:              {Scenario: Silences},
+	ExpireSessionsWithoutQuorum:   {Scenario: Silences},
 	VoteBeforeWALFlush:            {Seed: 5, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 14, Scenario: SelfManagedScaling},
 
@@ -169,6 +172,9 @@ var scenarioFor = map[PlantedBug]Scenario{
 	IgnoreSessionClaims:           Interruptions,
 	IgnoreAbandonedSessions:       Interruptions,
 	DisconnectWriters:             Interruptions,
+	CloseLinksWithoutQuorum:       Silences,
+	KeepSilentLeader:              Silences,
+	ExpireSessionsWithoutQuorum:   Silences,
 	ReplaceAnySlowLeader:          EqualLinks,
 	ElectSlowVoters:               SlowVoters,
 }
@@ -220,6 +226,8 @@ var violatedBy = map[Invariant]PlantedBug{
 	MixedVersionCompatibility:   RaiseClusterVersionEarly,
 	MembershipSafety:            WipedServerKeepsID,
 	Liveness:                    IgnoreVotesAfterBadMessage,
+	NoNeedlessElection:          CloseLinksWithoutQuorum,
+	PromptFailover:              KeepSilentLeader,
 	NoPanicOrDecodeError:        KeepTruncatedTail,
 	NoSplitBrain:                AdmitDuplicatesPerLink,
 	SplitBrainReported:          HideSplitBrain,

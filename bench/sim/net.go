@@ -15,6 +15,7 @@ type serverPair struct {
 	w              *world
 	nodes          [2]*node
 	blocked        [2]int // number of active faults that block messages to each side
+	blockedSince   [2]time.Duration
 	stream         *stream
 	lastDeliveryAt [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
 	connecting     bool
@@ -32,6 +33,7 @@ type stream struct {
 	lostAfter     [2]time.Duration         // once it is broken, nothing arrives at each server after this time
 	heldMessages  [2][]peermsg.PeerMessage // messages held back while a side is blocked
 	transmitters  [2]transmitter           // towards each side
+	ends          [2]streamEnd
 	hasHeartbeats bool
 }
 
@@ -65,7 +67,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 
 // propagate carries a message that has been transmitted, unless a fault blocks it.
 func (s *stream) propagate(side int, m peermsg.PeerMessage) {
-	if s.pair.blocked[side] > 0 || len(s.heldMessages[side]) > 0 {
+	if s.isHeld(side) || len(s.heldMessages[side]) > 0 {
 		s.heldMessages[side] = append(s.heldMessages[side], m)
 		return
 	}
@@ -167,11 +169,14 @@ func (n *node) needsLink(to *node) bool {
 }
 
 // block holds back all messages to one side of the link for d. If the block outlasts peerTimeout plus the extra delay
-// late, the connection breaks.
+// late, the connection breaks, unless the servers decide that themselves.
 func (p *serverPair) block(side int, d, late time.Duration) {
 	w := p.w
+	if p.blocked[side] == 0 {
+		p.blockedSince[side] = w.now
+	}
 	p.blocked[side]++
-	if s := p.stream; s != nil {
+	if s := p.stream; s != nil && !w.o.KeepsSilentLinks {
 		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond)+late, func() {
 			if p.stream == s && p.blocked[side] > 0 {
 				seen := [2]time.Duration{w.randUpTo(w.params.peerTimeout), w.randUpTo(w.params.peerTimeout)}
@@ -186,11 +191,7 @@ func (p *serverPair) block(side int, d, late time.Duration) {
 			return
 		}
 		if s := p.stream; s != nil {
-			stuck := s.heldMessages[side]
-			s.heldMessages[side] = nil
-			for _, m := range stuck {
-				s.deliver(side, m)
-			}
+			s.resume(side, w.now-p.blockedSince[side])
 		}
 		p.reconnect()
 	})
@@ -201,7 +202,7 @@ func (p *serverPair) block(side int, d, late time.Duration) {
 func (w *world) timeOutLinks(n *node, still func() bool) {
 	w.eachLink(n, func(p *serverPair) {
 		s, other := p.stream, 1-p.side(n)
-		if s == nil {
+		if s == nil || w.o.KeepsSilentLinks {
 			return
 		}
 		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond), func() {

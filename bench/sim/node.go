@@ -2,17 +2,14 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/election"
-	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
 	lifecycle "troupe/cluster/node"
-	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
@@ -39,6 +36,7 @@ type node struct {
 
 	maxVersion          uint8 // the highest cluster version that the running binary supports
 	runsPreviousRelease bool  // the binary is release 0.11.0, whose cluster version is the latest too
+	closesSilentLinks   bool  // the binary is release 0.12.0
 	installedVersion    uint8 // the highest cluster version of the binary that runs after the next restart
 
 	alive           bool
@@ -130,6 +128,7 @@ type node struct {
 	conflict              *peermsg.SplitBrainInfo // the peer on the other side of the split brain that this server reports
 
 	bootstrapState
+	linkWatch
 	memberRuntime
 	apacheFollowState
 
@@ -245,6 +244,7 @@ func (n *node) startProcess() {
 	n.machine = lifecycle.New(n.options())
 	n.clientWait = lifecycle.ClientWait{PeerTimeout: n.w.params.peerTimeout}
 	n.freezes = connection.FreezeMeter{Limits: n.connLimits()}
+	n.startLinkWatch()
 	n.deadlines = nil
 	n.ledEpoch = 0
 	n.clients, n.upgradedOffline = sessions.NewClients(0, false), nil
@@ -280,6 +280,9 @@ func (n *node) startProcess() {
 	n.next = n.now() + tickInterval
 	n.after(tickInterval, n.tick)
 	n.after(leaseCheckInterval, n.enforceLeases)
+	if w.o.KeepsSilentLinks {
+		n.after(w.randUpTo(heartbeatInterval), n.watchLinks)
+	}
 }
 
 func (d *disk) String() string {
@@ -343,42 +346,6 @@ func (n *node) restartFromSnapshot() {
 	n.boot()
 }
 
-// onLinkUp and down handle the opening and closing of the link to a peer.
-func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
-	if n.isStuck(linksPart, func() { n.onLinkUp(peer, s) }) {
-		return
-	}
-	n.tracef("up %d", peer)
-	n.streams[peer] = s
-	n.disk.absentVoters = slices.DeleteFunc(slices.Clone(n.disk.absentVoters), func(id wire.ServerID) bool { return id == peer })
-	if n.view.Quorum.DiffersFromFile() { // the peer's file may have a missing address
-		n.applyRules(n.view.Quorum)
-	}
-	other := s.pair.nodes[1-s.pair.side(n)]
-	n.learnPeerData(other, peer)
-	n.performNodeEffects(n.machine.PeerConnected(peer, s.processes[s.pair.side(other)], other.serving && other.leader != nil))
-	if n.isRunningMember() && other.isRunningMember() && other.processID() == s.processes[s.pair.side(other)] {
-		n.performNodeEffects(n.machine.OnLinkLineage(n.LocalState(), peer, other.announcedLineage()))
-	}
-	hello := s.hellos[s.pair.side(other)]
-	announced := origin.FromHello(hello)
-	if r := n.w.o.Recovery; r != nil && r.ElectsByQuorum {
-		announced = origin.Announced{}
-	}
-	n.stepElector(election.PeerConnected{Peer: peer, Announced: announced, HasOtherVoters: handshake.HasOtherVoters(n.servers(), hello)})
-}
-
-func (n *node) onLinkDown(peer wire.ServerID) {
-	if n.isStuck(linksPart, func() { n.onLinkDown(peer) }) {
-		return
-	}
-	n.tracef("down %d", peer)
-	n.streams[peer] = nil
-	n.machine.PeerDisconnected(peer)
-	n.stepElector(election.PeerDisconnected{Peer: peer})
-	n.stepRole(zab.PeerDisconnected{Peer: peer})
-}
-
 // onHeartbeatsArrived records session heartbeats that have reached this server, even while it is paused.
 func (n *node) onHeartbeatsArrived(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchSessions); ok {
@@ -408,6 +375,9 @@ func (n *node) onPeerMessage(from wire.ServerID, m peermsg.PeerMessage) {
 		n.stepElector(election.Received{From: from, Notification: m})
 	}
 	pass, answer := n.machine.Received(from, m)
+	if _, votes := m.(*peermsg.Notification); votes {
+		n.reviewSilence()
+	}
 	if answer != nil {
 		n.send(answer.To, answer.Message)
 	}

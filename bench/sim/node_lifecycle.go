@@ -17,6 +17,7 @@ import (
 // performNodeEffects performs the effects of package node, through the same driver as a real server.
 func (n *node) performNodeEffects(effects []lifecycle.Effect) {
 	lifecycle.PerformEffects(n.machine, n, effects)
+	n.reviewSilence()
 	n.reviewClientWait()
 }
 

@@ -110,6 +110,9 @@ const (
 	IgnoreSessionClaims
 	IgnoreAbandonedSessions
 	DisconnectWriters
+	CloseLinksWithoutQuorum
+	KeepSilentLeader
+	ExpireSessionsWithoutQuorum
 	NumPlantedBugs // the number of mutations
 )
 
@@ -155,6 +158,11 @@ var bugDescriptions = [NumPlantedBugs]string{
 	KeepSlowLeader:           "a leader whose links cannot feed a quorum stays the leader",
 	ElectSlowVoters:          "an election ignores which voters were measured to be slow",
 	ReplaceAnySlowLeader:     "a leader with slow links steps down, although the other links are as slow",
+
+	// Bugs with silent links.
+	CloseLinksWithoutQuorum:     "a server that hears no quorum closes its silent links after peerTimeout",
+	KeepSilentLeader:            "a follower waits for its silent leader, although it hears a quorum",
+	ExpireSessionsWithoutQuorum: "a leader that hears no quorum expires sessions",
 
 	// Bugs in hierarchical quorums and cluster versions.
 	IgnoreQuorumGroups:   "a majority of the servers is a quorum, whatever their groups and weights",

@@ -63,6 +63,7 @@ const (
 	StandaloneGrows                     // a standalone server grows into an ensemble by an edit
 	DeposedMinority                     // like DeposedLeader, but learners that are no quorum stay with the leader
 	Interruptions                       // short faults, one after another, which clients must not notice
+	Silences                            // some or all servers exchange no packets for a while
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -144,6 +145,8 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		w.params.thinkTime, w.params.clients = 100*time.Millisecond, 4
 	case Interruptions:
 		w.configureInterruptions()
+	case Silences:
+		w.configureSilences()
 	case SlowDisks:
 		w.params.trimsLogs = true
 	case SlowLeader:
@@ -224,6 +227,8 @@ func (s Scenario) planAccident(w *world) {
 			func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).stepRole(zab.RequestLeadership{}) }})
 	case Interruptions:
 		w.planInterruptions()
+	case Silences:
+		w.planSilences()
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:

@@ -36,7 +36,7 @@ func (n *node) keepDeadlines() {
 // may restart a session's timeout once.
 func (w *world) checkOverdue(n *node) {
 	mayBeDeposed := n.stuck != nil
-	if !n.sessions.IsInitialized() || !n.leader.QuorumIsServing() || mayBeDeposed {
+	if !n.sessions.IsInitialized() || !n.leader.QuorumIsServing() || n.leader.HasSilentLearner() || mayBeDeposed {
 		return
 	}
 	if n.silentTicks == nil {

@@ -25,6 +25,8 @@ type Options struct {
 	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
 	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
 	FairWriteScheduling bool
+	// KeepsSilentLinks makes the servers decide when their links end: see silent_links.go.
+	KeepsSilentLinks bool
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace          func(line string)
 	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
@@ -60,6 +62,8 @@ type Result struct {
 	ExpiredLeases                         int           // connections that a server closed because their lease had expired
 	ReadOnlySessions                      int           // sessions on read-only servers
 	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
+	CutOffs                               int           // times that a server has kept its role without a quorum
+	SilencesOutlasted, Failovers          int           // silences that were checked to cause no election, and to cause one in time
 	Resubmissions                         ResubmissionCounts
 }
 
@@ -100,6 +104,7 @@ type world struct {
 	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
 	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planConfigRollout
 	leadersRules      []quorum.Config // the static quorum rules that leaders have counted by
+	outage            *outage         // the present silence of the scenario Silences, or nil
 	apache            *apacheEnsemble // the Apache ZooKeeper ensemble of a takeover; nil if there is none
 	scalingEnvironment
 	*operatorState // state of the scenario OperatorMistakes; nil in other scenarios
@@ -114,7 +119,8 @@ type params struct {
 
 	peerTimeout                   time.Duration
 	syncTimeout                   time.Duration
-	messageWeight                 int // how many times its size a message takes of the bandwidth, so that tiny values can congest a link
+	maxRetransmitPause            time.Duration // the kernels' limit on TCP's backoff; 0 if they have none
+	messageWeight                 int           // how many times its size a message takes of the bandwidth, so that tiny values can congest a link
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
 	commitDelayMinWriters         int           // number of concurrent writers from which the leader delays commits to batch them
@@ -284,6 +290,9 @@ func (w *world) build() {
 	voters := pick(w, []int{3, 3, 5})
 	observers := pick(w, []int{0, 0, 0, 1})
 	w.o.Scenario.configure(w, &voters, &observers)
+	if w.o.KeepsSilentLinks {
+		w.params.maxRetransmitPause = pick(w, []time.Duration{0, time.Second})
+	}
 	w.result.Servers, w.result.Observers = voters+observers, observers
 	for i := range voters {
 		w.voters = append(w.voters, wire.ServerID(i))
@@ -315,7 +324,7 @@ func (w *world) build() {
 	if w.o.Scenario.followsRunbook() { // the runbook is the only fault, and ends the run
 		return
 	}
-	if w.o.Scenario != Interruptions {
+	if w.o.Scenario != Interruptions && w.o.Scenario != Silences {
 		w.planFaults()
 	}
 	w.after(w.params.faultsUntil, w.heal)

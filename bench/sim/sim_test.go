@@ -98,6 +98,9 @@ func runSeeds(t *testing.T, first, seeds int) {
 func (r *Result) add(o Result) {
 	r.Resubmissions.add(o.Resubmissions)
 	r.Events += o.Events
+	r.CutOffs += o.CutOffs
+	r.SilencesOutlasted += o.SilencesOutlasted
+	r.Failovers += o.Failovers
 	r.Faults += o.Faults
 	r.ExpiredLeases += o.ExpiredLeases
 	r.ElectedLeaders += o.ElectedLeaders
