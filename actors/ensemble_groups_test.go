@@ -71,7 +71,7 @@ func TestEnsemble_ChangingQuorumGroupsRequiresTheOldQuorum(t *testing.T) {
 	e.stop(2)
 	renew(0)
 	wait.Until(t, "the first server reports why it has no quorum", func() bool {
-		return strings.Contains(e.roles[0].State.UnavailableReason().Text, "the reachable voters are not a quorum of the previous configuration")
+		return strings.Contains(e.roles[0].State.UnavailableReason().Text, "the previous voters have no quorum")
 	})
 	e.start(1, 2)
 	e.leader()
