@@ -99,6 +99,12 @@ func CheckUnchanged(path string, czxid, mzxid wire.Zxid, aversion int32) wire.Re
 		Pzxid: AnyZxid, Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, EphemeralOwner: -1, DataLength: -1, NumChildren: -1}}
 }
 
+// IsCheckUnchanged reports whether an operation is a result of CheckUnchanged for a path.
+func IsCheckUnchanged(op wire.Request, path string) bool {
+	check, is := op.(*wire.CheckStat)
+	return is && *check == *CheckUnchanged(path, check.Stat.Czxid, check.Stat.Mzxid, check.Stat.Aversion).(*wire.CheckStat)
+}
+
 func (p *Plan) deletionBytes(z *znode) int {
 	if p.checksStat(z) {
 		return 2*deleteBytes(z.path) + wire.StatSize

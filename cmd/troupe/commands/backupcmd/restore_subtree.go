@@ -173,6 +173,9 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 	if x.TimeUncertainty > 0 {
 		fmt.Fprintln(errs, "warning:", describeUncertainty(x.TimeUncertainty))
 	}
+	if x.MayBeUncommitted {
+		fmt.Fprintf(errs, "warning: these files do not say whether zxid %v was committed\n", x.Zxid)
+	}
 	for _, gap := range x.LogGaps {
 		fmt.Fprintf(errs, "warning: %s. To prevent reuse, the versions and sequence numbers of restored znodes are raised by a margin of 1,000,000\n", gap)
 	}

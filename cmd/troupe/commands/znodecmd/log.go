@@ -28,7 +28,8 @@ transfer, the log starts at that point: read another server's log for earlier
 requests. Requests from before the last checkpoint may have the result
 "unknown", because the log records requests and not their outcomes.
 
---values shows the data and ACL before and after each change. If the path was
+--values shows the data and ACL before and after each change. Before the last
+checkpoint, it may show only the value that was requested. If the path was
 deleted, the output ends with the command that restores it: from the server's own
 log if that has the whole subtree, and otherwise from a backup. The server's log
 can undo a deletion until the next checkpoint, which a busy server writes within
@@ -36,7 +37,8 @@ seconds or minutes. The output estimates how much time is left.
 
 A restore moves the previous data to a directory troupe.before-... in the dataDir.
 To see requests from before the restore, pass that directory with --data. If the
-server has a dataLogDir, pass the matching directory there with a second --data.`
+server has a dataLogDir, pass the matching directory there with a second --data.
+After lost writes, 'troupe ensemble health' prints the command that lists them.`
 
 const historyExample = `  troupe log /locks/a zoo.cfg
   troupe log /locks --below --data /var/lib/zookeeper --json
@@ -46,6 +48,7 @@ const historyExample = `  troupe log /locks/a zoo.cfg
 func newLog() *cobra.Command {
 	t := target.Target{AppliesChroot: true}
 	var since, until output.TimeFlag
+	var fromZxid, toZxid string
 	var dirs []string
 	var query history.Query
 	var asJSON bool
@@ -57,6 +60,9 @@ func newLog() *cobra.Command {
 		Example: historyExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query.Since, query.Until = since.Time, until.Time
+			if err := parseZxidRange(&query, fromZxid, toZxid); err != nil {
+				return err
+			}
 			if len(dirs) == 0 {
 				if err := t.Open(cmd); err != nil {
 					return err
@@ -117,11 +123,32 @@ func newLog() *cobra.Command {
 		"a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
 	cmd.Flags().Var(&since, "since", "only requests since "+output.TimeFlagHelp)
 	cmd.Flags().Var(&until, "until", "only requests up to this time or period; a date alone means 00:00 of that day")
+	cmd.Flags().StringVar(&fromZxid, "from-zxid", "", "only requests with this zxid or a later one")
+	cmd.Flags().StringVar(&toZxid, "to-zxid", "", "only requests with this zxid or an earlier one")
 	cmd.Flags().BoolVar(&query.Recursive, "below", false, "include requests for all znodes below the path")
 	output.BindJSON(cmd, &asJSON)
 	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
 	flags.Bind(cmd)
 	return cmd
+}
+
+// parseZxidRange parses --from-zxid and --to-zxid, each of which may be empty.
+func parseZxidRange(q *history.Query, from, to string) (err error) {
+	if from != "" {
+		if q.FromZxid, err = backup.ParseZxid(from); err != nil {
+			return output.Usagef("--from-zxid: %w", err)
+		}
+	}
+	if to == "" {
+		return nil
+	}
+	if q.ToZxid, err = backup.ParseZxid(to); err != nil {
+		return output.Usagef("--to-zxid: %w", err)
+	}
+	if q.FromZxid > q.ToZxid {
+		return output.Usagef("--from-zxid %v is later than --to-zxid %v", q.FromZxid, q.ToZxid)
+	}
+	return nil
 }
 
 // undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must

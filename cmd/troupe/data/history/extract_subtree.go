@@ -29,6 +29,8 @@ type RecoveredSubtree struct {
 	// Checkpoint is the zxid of the server's checkpoint if that is after the recovery target, and otherwise 0. If it is
 	// 0, the subtree is exact.
 	Checkpoint wire.Zxid
+	// MayBeUncommitted means that the files were set aside without knowing the recovery target to be committed.
+	MayBeUncommitted bool
 }
 
 // ExtractSubtree reads a subtree, as it was at a recovery target, from a server's data directories.
@@ -59,7 +61,7 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 		return nil, err
 	}
 	q.Target = backup.RecoveryTarget{Zxid: target}
-	result := &RecoveredSubtree{}
+	result := &RecoveredSubtree{MayBeUncommitted: target > l.committed}
 	var early *earlyRequests
 	if checkpoint := l.tree.AppliedZxid(); checkpoint > target {
 		result.Checkpoint, early = checkpoint, newEarlyRequests(q.Path, target, l.tree)
@@ -89,7 +91,8 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 	return result, nil
 }
 
-// resolve returns the zxid and time of the last committed record up to a zxid, which findTime may have chosen.
+// resolve returns the zxid and time of the last record up to a zxid, which findTime may have chosen. That record must be
+// committed, unless the files are set aside: no leader will ever tell them, and release 0.12.0 has left out their commit point.
 func (l *serverLog) resolve(target wire.Zxid, byTime bool) (zxid wire.Zxid, at time.Time, err error) {
 	zxid, passed := l.trimmed, false
 	err = l.scan(func(r *schema.Record) error {
@@ -109,7 +112,7 @@ func (l *serverLog) resolve(target wire.Zxid, byTime bool) (zxid wire.Zxid, at t
 	case beginsLater:
 		err = fmt.Errorf("the server's log begins after the restore point, at %s (after zxid %v): restore from a backup, or from another server's log",
 			at.Local().Format(time.RFC3339), l.trimmed)
-	case zxid > l.committed || endsEarlier:
+	case zxid > l.committed && !l.isSetAside, endsEarlier:
 		err = fmt.Errorf("the server's log ends before the restore point: it has committed transactions up to zxid %v", l.committed)
 	}
 	return zxid, at, err

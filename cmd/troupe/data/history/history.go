@@ -19,16 +19,23 @@ type Change struct {
 	Result    string    `json:"result"`    // "ok", ResultUnknown, ResultRolledBack, or ZooKeeper's name of the error
 	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
 	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil
-	// if the znode did not exist, and for requests from before the server's last checkpoint.
+	// if the znode did not exist. Before the server's last checkpoint, Old is nil, and New is set only if the checkpoint
+	// still has the znode as the request has left it.
 	Old *ZnodeValue `json:"old,omitempty"`
 	New *ZnodeValue `json:"new,omitempty"`
+	// Requested takes the place of New for the other requests from before that checkpoint, unless they are known to have failed.
+	Requested *RequestedValue `json:"requested,omitempty"`
 
 	ephemeral bool
+	isUnnamed bool // Path ends with unknownSequence
 }
 
 // ResultUnknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
 // it.
 const ResultUnknown = "unknown"
+
+// resultFailed is the Result of such a request if the checkpoint shows that it had no effect.
+const resultFailed = "failed"
 
 // ResultRolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
 const ResultRolledBack = "rolled back"
@@ -52,8 +59,10 @@ type History struct {
 	// HasExisted means that the znode exists, or has existed at any time that the log covers.
 	HasExisted bool `json:"-"`
 
-	undoWindow   *undoWindow // nil unless the source is a server's log
+	undoWindow   *undoWindow // nil unless the source is the log that a server uses
 	hasTimeRange bool        // the query has --since or --until
+	hasZxidRange bool        // the query has --from-zxid or --to-zxid
+	hasFromZxid  bool        // the log reaches back to Query.FromZxid
 	values       bool
 }
 
@@ -64,8 +73,12 @@ type Query struct {
 	IncludeValues bool // with the data and ACLs before and after each change
 	// Since and Until limit the time; zero for no limit.
 	Since, Until time.Time
-	SnapCount    int // the server's snapCount; 0 if it is unknown
+	// FromZxid and ToZxid are the first and the last transaction to list; 0 for no limit.
+	FromZxid, ToZxid wire.Zxid
+	SnapCount        int // the server's snapCount; 0 if it is unknown
 }
+
+func (q Query) hasZxid(z wire.Zxid) bool { return z >= q.FromZxid && (q.ToZxid == 0 || z <= q.ToZxid) }
 
 func (q Query) hasTime(t time.Time) bool {
 	return !t.Before(q.Since) && (q.Until.IsZero() || !t.After(q.Until))

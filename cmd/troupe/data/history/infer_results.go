@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"strings"
 
 	"troupe/wire"
@@ -14,6 +15,7 @@ type inferrer struct {
 	node func(path string) *schema.Znode // returns a znode of the checkpoint, or nil
 	// ephemeralsBySession has the paths of the ephemeral znodes that each session tried to create within the available log.
 	ephemeralsBySession map[wire.SessionID][]string
+	names               sequentialNames
 }
 
 // infer lists the changes of a record that match the query.
@@ -27,12 +29,18 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 		delete(j.ephemeralsBySession, r.Session)
 		return list
 	}
-	ops, prefix := []wire.Request{r.Request}, ""
+	ops := []wire.Request{r.Request}
 	if m, ok := r.Request.(*wire.Multi); ok {
-		ops, prefix = m.Ops, "multi "
+		ops = m.Ops
 	}
+	names := j.names.of(r.Zxid, ops)
 	for _, op := range ops {
 		path, changes := changedPath(op)
+		create, creates := op.(*wire.Create)
+		isUnnamed := creates && create.Mode.Sequential() && names[create] == ""
+		if creates && create.Mode.Sequential() {
+			path = cmp.Or(names[create], path+unknownSequence)
+		}
 		if _, is := op.(*wire.DeleteContainer); is {
 			path, changes = wire.PathOf(op), true
 		}
@@ -40,14 +48,27 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 		if above := recursive && strings.HasPrefix(j.Path, path+"/"); !above && (!changes || !j.hasPath(path)) {
 			continue
 		}
-		if q, ok := op.(*wire.Create); ok && q.Mode.Sequential() {
-			continue // skip it: the log has only the prefix of a sequential znode's name
-		} else if ok && q.Mode.Ephemeral() {
+		if creates && create.Mode.Ephemeral() && !isUnnamed {
 			j.ephemeralsBySession[r.Session] = append(j.ephemeralsBySession[r.Session], path)
 		}
-		list = append(list, changeOf(r, prefix+op.Op().String(), path, resultFrom(op, r.Zxid, j.node(path))))
+		c := changeOf(r, nameInRequest(r.Request, op), path, resultFrom(op, r.Zxid, j.node(path)))
+		c.isUnnamed = isUnnamed
+		if j.IncludeValues && j.hasZxid(r.Zxid) && c.Result != resultFailed {
+			c.New, c.Requested = inferValue(op, r.Zxid, j.node(path))
+		}
+		list = append(list, c)
 	}
 	return list
+}
+
+// inferValue returns the checkpoint's znode z if an operation with the given zxid has left it so, and otherwise what the
+// operation has asked for. A change of the ACL leaves no zxid in a znode.
+func inferValue(op wire.Request, at wire.Zxid, z *schema.Znode) (*ZnodeValue, *RequestedValue) {
+	requested := requestedBy(op)
+	if requested != nil && z != nil && z.Mzxid == at && z.Aversion == 0 {
+		return valueOf(z), nil
+	}
+	return nil, requested
 }
 
 // resultFrom infers whether an operation with the given zxid succeeded. z is the checkpoint's znode at the operation's
@@ -62,7 +83,7 @@ func resultFrom(op wire.Request, at wire.Zxid, z *schema.Znode) string {
 	case at == z.Czxid, sets && at == z.Mzxid: // the znode has this transaction's zxid, so the operation succeeded; a multi is atomic
 		return "ok"
 	case creates || deletes || sets && at > z.Mzxid:
-		return "failed"
+		return resultFailed
 	}
 	return ResultUnknown
 }

@@ -20,6 +20,8 @@ func (h *History) Print(out io.Writer) error {
 		during := ""
 		if h.hasTimeRange {
 			during = " in that time"
+		} else if h.hasZxidRange {
+			during = " between those zxids"
 		}
 		fmt.Fprintf(out, "Nothing in the log is about %s%s.\n", quoteIfNeeded(h.Path), during)
 	} else if err := h.writeTable(out); err != nil {
@@ -28,7 +30,7 @@ func (h *History) Print(out io.Writer) error {
 	switch {
 	case h.FirstZxid == "":
 		fmt.Fprintln(out, "The log is empty: earlier changes are in a checkpoint, which has only their result.")
-	case !h.ReachesFirstTxn:
+	case !h.ReachesFirstTxn && !h.hasFromZxid:
 		fmt.Fprintf(out, "The log begins at %s (written %s). Earlier changes are not in the log.\n", h.FirstZxid, h.Since.Local().Format(timeLayout))
 	}
 	for _, gap := range h.Gaps {
@@ -48,7 +50,7 @@ func (h *History) Print(out io.Writer) error {
 
 func (h *History) writeTable(out io.Writer) error {
 	rows := [][]string{{"TIME", "ZXID", "SESSION", "OPERATION", "RESULT", "PATH", "IDENTITY"}}
-	unknown, open, valueless := false, false, false
+	var unknown, open, valueless, unnamed bool
 	for _, c := range h.Changes {
 		result := c.Result
 		unknown = unknown || result == ResultUnknown
@@ -68,7 +70,11 @@ func (h *History) writeTable(out io.Writer) error {
 		if c.New != nil {
 			rows = append(rows, []string{"    new: " + c.New.String()})
 		}
+		if c.Requested != nil {
+			rows = append(rows, []string{"    requested: " + c.Requested.String()})
+		}
 		valueless = valueless || h.values && c.Old == nil && c.New == nil && (c.Result == "ok" || c.Result == ResultUnknown)
+		unnamed = unnamed || c.isUnnamed
 	}
 	if err := writeTable(out, rows); err != nil {
 		return err
@@ -77,7 +83,10 @@ func (h *History) writeTable(out io.Writer) error {
 		fmt.Fprintln(out, "* This server does not know yet whether it was committed.")
 	}
 	if valueless {
-		fmt.Fprintln(out, "Values from before the server's last checkpoint are not known here. A backup has them: name it with --data.")
+		fmt.Fprintln(out, "Before the server's last checkpoint, the log has only the requested values. A backup has the old ones too: name it with --data.")
+	}
+	if unnamed {
+		fmt.Fprintln(out, unknownSequence+": the sequence number is not known, because the znode is not in the last checkpoint.")
 	}
 	if unknown {
 		fmt.Fprintln(out, "unknown: the request is older than the last checkpoint, and may have been refused.")

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"math"
 	"os"
+	"path/filepath"
 	"time"
 
 	"troupe/actors/data/tree/znode"
@@ -13,6 +15,7 @@ import (
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence"
+	"troupe/persistence/metadata"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/unlocked"
 	"troupe/wire"
@@ -41,11 +44,14 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 		s := newScan(q)
 		s.tree, s.committed, s.history.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
 		h, s.history.ReplayableFrom = s.history, log.tree.AppliedZxid()
-		h.undoWindow = newUndoWindow(q.SnapCount)
+		window := newUndoWindow(q.SnapCount)
+		if !log.isSetAside { // no checkpoint will change those files
+			h.undoWindow = window
+		}
 		h.HasExisted = s.node(q.Path) != nil
 		return log.scan(func(r *schema.Record) error {
 			if r.Zxid > h.ReplayableFrom {
-				h.undoWindow.add(r)
+				window.add(r)
 			}
 			s.record(r)
 			return nil
@@ -58,12 +64,15 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 type serverLog struct {
 	tree               *znode.Tree // empty if the log is complete, and otherwise the last checkpoint
 	trimmed, committed wire.Zxid
+	isSetAside         bool // no server uses the files any more
 	scan               func(each func(*schema.Record) error) error
 }
 
 // withServerLog opens a server's files, and calls use. It tries again if the running server removes a file meanwhile.
 func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
+	isSetAside := false
 	if backup.HasServerFiles(dataDir) {
+		isSetAside = filepath.Base(dataDir) != metadata.DirName
 		parent, state, log, err := backup.SymlinkDataDirs(dataDir, dataLogDir)
 		if err != nil {
 			return err
@@ -72,7 +81,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		dataDir, dataLogDir = state, log
 	}
 	for range maxReadAttempts {
-		err = openServerLog(dataDir, dataLogDir, use)
+		err = openServerLog(dataDir, dataLogDir, isSetAside, use)
 		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
@@ -80,7 +89,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	return err
 }
 
-func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
+func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*serverLog) error) (err error) {
 	o := unlocked.New().Options()
 	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
 	if err != nil {
@@ -94,7 +103,7 @@ func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	l := &serverLog{tree: znode.New(), trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
+	l := &serverLog{tree: znode.New(), trimmed: log.TrimmedZxid(), committed: log.CommittedZxid(), isSetAside: isSetAside}
 	if log.ClusterID() == "" {
 		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
@@ -165,8 +174,10 @@ type logScan struct {
 
 func newScan(q Query) *logScan {
 	s := &logScan{Query: q, history: &History{Path: q.Path, Changes: []Change{}, hasTimeRange: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
+	s.history.hasZxidRange = q.FromZxid != 0 || q.ToZxid != 0
 	s.deletions.open = make(map[string]*deleteSeries)
 	s.inferrer = inferrer{Query: s.subtreeQuery(), node: s.node, ephemeralsBySession: make(map[wire.SessionID][]string)}
+	s.inferrer.names.znodes = func() iter.Seq2[string, *schema.Znode] { return s.tree.All() }
 	return s
 }
 
@@ -187,6 +198,7 @@ func (s *logScan) node(path string) *schema.Znode {
 func (s *logScan) record(r *schema.Record) {
 	if s.history.FirstZxid == "" {
 		s.history.FirstZxid = r.Zxid.String()
+		s.history.hasFromZxid = r.Zxid <= s.FromZxid
 	}
 	if s.history.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
 		s.history.Since = time.UnixMilli(r.Time).UTC()
@@ -213,13 +225,15 @@ func (s *logScan) record(r *schema.Record) {
 		}
 	}
 	for _, c := range found {
-		s.deletions.add(s.Query, &c, s.previous)
+		if !s.history.hasZxidRange { // a range lists writes that are wanted, such as lost ones, and no deletion to undo
+			s.deletions.add(s.Query, &c, s.previous)
+		}
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
 		if !above && c.Result == "ok" {
 			s.history.HasExisted = true
 		}
-		if s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
+		if s.hasTime(c.Time) && s.hasZxid(r.Zxid) && (above || s.hasPath(c.Path)) {
 			s.history.Changes = append(s.history.Changes, c)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"troupe/actors/security/authn"
 	"troupe/wire"
 	"troupe/wire/schema"
+	"troupe/wire/treeedit"
 )
 
 // redactedIdentity returns a client's identity without the hash of its password.
@@ -55,6 +56,22 @@ func operationName(r *schema.Record) string {
 	return r.Op.String()
 }
 
+// nameInRequest returns the name of one of a request's operations. The console guards a single change with a check that the
+// znode is as the user has seen it. Only that needs a multi, so the change keeps its plain name.
+func nameInRequest(request, op wire.Request) string {
+	m, isMulti := request.(*wire.Multi)
+	if !isMulti {
+		return op.Op().String()
+	}
+	if len(m.Ops) != 2 || !treeedit.IsCheckUnchanged(m.Ops[0], wire.PathOf(op)) {
+		return "multi " + op.Op().String()
+	}
+	if op.Op() == wire.OpMultiSetACL {
+		return wire.OpSetACL.String()
+	}
+	return op.Op().String()
+}
+
 // matchingMultiOps lists the operations of a multi that match the query.
 func (q Query) matchingMultiOps(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode.Outcome) (list []Change) {
 	reply, _ := out.Body.(*wire.MultiReply)
@@ -79,7 +96,7 @@ func (q Query) matchingMultiOps(r *schema.Record, m *wire.Multi, txn *znode.Txn,
 		}
 		for _, path := range paths {
 			if q.hasPath(path) {
-				list = append(list, changeOf(r, "multi "+op.Op().String(), path, res))
+				list = append(list, changeOf(r, nameInRequest(m, op), path, res))
 			}
 		}
 	}
