@@ -83,7 +83,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	latestEpoch := max(f.CurrentEpoch, f.LastZxid.Epoch(), f.AppliedZxid.Epoch())
 	l := peermsg.SplitBrainInfo{
 		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
-		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch),
+		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch).Recent(),
 		Runs: f.Runs, ReadsRuns: true, ImportedLog: f.ImportedLog,
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,

@@ -21,8 +21,25 @@ type LeaderTenure struct {
 // that tenure.
 type EpochHistory []LeaderTenure
 
-// maxTenures is the maximum number of entries in an EpochHistory.
-const maxTenures = 128
+// An election takes two entries.
+const (
+	// maxTenures is the maximum number of entries in an EpochHistory. Releases up to 0.12.0 keep 128 when they lead, but store
+	// whatever their leader sends, and repeat it as JSON in each Hello: twice, after a recovery. So much fits in MaxHelloBytes.
+	maxTenures = 512
+	// recentTenures is the number of entries in the result of Recent.
+	recentTenures = 128
+)
+
+// Recent returns the end of the history, for a SplitBrainInfo, which members exchange as JSON every few seconds, and for backups.
+func (h EpochHistory) Recent() EpochHistory { return h[max(0, len(h)-recentTenures):] }
+
+// Start returns the last zxid that precedes the oldest known tenure.
+func (h EpochHistory) Start() (last wire.Zxid, known bool) {
+	if len(h) == 0 || h[0].First == 0 {
+		return 0, false
+	}
+	return h.LastKeptUpTo(h[0].First - 1)
+}
 
 // Append returns the history with t appended. t replaces the tenures from its first epoch on.
 func (h EpochHistory) Append(t LeaderTenure) EpochHistory {

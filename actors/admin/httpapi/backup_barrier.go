@@ -101,7 +101,7 @@ func (s *commandService) describeLineage(log *wal.CommittedLog) (*adminapi.Backu
 	if err := errors.Join(idErr, recordErr, retiredErr, oldestErr, forcedErr); err != nil {
 		return nil, err
 	}
-	history := log.Source().EpochHistory()
+	history := log.Source().EpochHistory().Recent()
 	_, current := log.Source().Epochs()
 	tenures := []adminapi.Tenure{}
 	for _, t := range history.ValidUpToEpoch(max(current, log.LastZxid.Epoch())) {

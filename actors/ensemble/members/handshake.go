@@ -89,7 +89,7 @@ func (hs *handshaker) localData() handshake.LocalState {
 		ImportedTxnHash: hs.identity.importedLog.txnHash}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
 	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{Server: hs.o.Config.MyID, LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery(),
-		EpochHistory: hs.identity.data.Log().EpochHistory(), Runs: hs.identity.data.Log().StandaloneRuns(),
+		EpochHistory: hs.identity.data.Log().EpochHistory().Recent(), Runs: hs.identity.data.Log().StandaloneRuns(),
 		ImportedLog: hs.identity.importedLog.summary, Znodes: max(0, hs.o.State.Znodes.Load()-systemZnodes)}
 	if own.Hello.StoredData.ClusterID == "" {
 		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint

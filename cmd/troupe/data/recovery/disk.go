@@ -69,7 +69,7 @@ func (d *disk) readLog() error {
 	d.isUnservedImport = imported && d.Recovery == nil && d.record.ID == ""
 	d.LastZxid = logreplay.LogEnd(log)
 	d.LogIntact = log.IsIntact()
-	d.Log = peermsg.RecoveredLog{EpochHistory: log.EpochHistory(), Runs: log.StandaloneRuns(), CommittedZxid: log.CommittedZxid()}
+	d.Log = peermsg.RecoveredLog{EpochHistory: log.EpochHistory().Recent(), Runs: log.StandaloneRuns(), CommittedZxid: log.CommittedZxid()}
 	d.ClusterID, err = log.LineageID()
 	if imported { // the servers that were restored from one backup have no other id in common yet
 		d.ClusterID = d.record.ID
