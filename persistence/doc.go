@@ -34,6 +34,7 @@
 //	<dataLogDir>/troupe/high-watermark how far the log has been synced (wal)
 //	<dataDir>/troupe/state.2/          generation 2: a snapshot that was received from the leader
 //	<dataDir>/troupe/aside             data that are to be moved aside, and to where (keep_replaced.go)
+//	<dataDir>/troupe.before-*/kept     why those data were kept, and whether an operator has acknowledged that (metadata)
 //	<dataLogDir>/troupe/log.2/         the log that continues that snapshot; later generation 3, and so on
 //
 // The two parts may lie on different file systems. Each directory is locked

@@ -1,6 +1,7 @@
 package persistence
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,11 +12,13 @@ import (
 
 	"troupe/persistence/durable"
 	"troupe/persistence/metadata"
+	"troupe/wire/peermsg"
 )
 
 // A snapshot from the leader may replace data that no other member has. Such data are not deleted but moved to
 // troupe.before-<time> in dataDir and dataLogDir, as in a restore. The metadata file "aside" records the pending move,
-// so that it is completed after a crash. Releases up to commit 2588b20 ignore the file, and delete the data.
+// so that it is completed after a crash. Releases up to commit 2588b20 ignore the file, and delete the data. Its last line is
+// the copy's metadata.CopyNote, which releases up to 0.12.0 neither write nor read.
 
 const (
 	quarantineRecordFormat = "pair %d\nsuffix %s\n"
@@ -54,13 +57,24 @@ func newReplacedDataSuffix(files durable.FileSystem, now time.Time, dataDirs ...
 // KeepReplacedData arranges that the server's current data are moved aside instead of deleted when the received
 // snapshot replaces them. It returns their future directory in dataDir. It fails if MaxReplacedDataDirs such directories
 // exist: they may hold the last copy of some writes, so only an operator may remove them.
-func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
+func (in *IncomingSnapshot) KeepReplacedData(content peermsg.CopyContent) (dir string, err error) {
 	if err := in.dirs.checkReplacedDataLimit(); err != nil {
 		return "", err
 	}
-	in.quarantineSuffix = newReplacedDataSuffix(in.dirs.files, time.Now(), filepath.Dir(in.dirs.data), filepath.Dir(in.dirs.log))
-	return in.dirs.data + in.quarantineSuffix, nil
+	now := time.Now()
+	suffix := newReplacedDataSuffix(in.dirs.files, now, filepath.Dir(in.dirs.data), filepath.Dir(in.dirs.log))
+	in.copyNote.KeptCopy = peermsg.KeptCopy{Directory: in.dirs.data + suffix, KeptAt: now.UnixMilli(), CopyContent: content}
+	if in.dirs.log != in.dirs.data {
+		if in.copyNote.LogDirectory, err = filepath.Abs(in.dirs.log + suffix); err != nil {
+			return "", err
+		}
+	}
+	in.quarantineSuffix = suffix
+	return in.copyNote.Directory, nil
 }
+
+// KeepsReplacedData reports whether KeepReplacedData has succeeded.
+func (in *IncomingSnapshot) KeepsReplacedData() bool { return in.quarantineSuffix != "" }
 
 func (dd dataDirs) checkReplacedDataLimit() error {
 	data := filepath.Dir(dd.data)
@@ -82,7 +96,11 @@ func (in *IncomingSnapshot) recordQuarantine() error {
 	if err != nil {
 		return err
 	}
-	return metadata.PendingMoveFile.Write(in.dirs.meta(), fmt.Sprintf(quarantineRecordFormat, used, in.quarantineSuffix))
+	note, err := json.Marshal(in.copyNote)
+	if err != nil {
+		return err
+	}
+	return metadata.PendingMoveFile.Write(in.dirs.meta(), fmt.Sprintf(quarantineRecordFormat+"%s\n", used, in.quarantineSuffix, note))
 }
 
 // finishQuarantine completes the pending move of replaced data that the metadata file "aside" records. If that file names the
@@ -100,11 +118,24 @@ func (dd dataDirs) finishQuarantine(p generation) error {
 	var suffix string
 	if n, err := fmt.Sscanf(text, quarantineRecordFormat, &old, &suffix); err == nil && n == 2 && old != p &&
 		strings.HasPrefix(suffix, replacedSuffixPrefix) && !strings.Contains(suffix, "/") {
-		if err := dd.move(old, suffix); err != nil {
+		_, noteText, _ := strings.Cut(text, suffix+"\n")
+		if err := errors.Join(dd.move(old, suffix), dd.writeCopyNote(suffix, noteText)); err != nil {
 			return fmt.Errorf("cannot move the replaced data aside: %w", err)
 		}
 	}
 	return errors.Join(dd.files.RemoveAll(filepath.Join(dd.data, metadata.PendingMoveFile.Name)), dd.files.SyncDir(dd.data))
+}
+
+// writeCopyNote puts a note, which is given as JSON, into the copy with a suffix. An operator may have deleted that copy since a crash.
+func (dd dataDirs) writeCopyNote(suffix, text string) error {
+	if there, err := dd.files.Exists(dd.data + suffix); err != nil || !there || text == "" {
+		return err
+	}
+	var note metadata.CopyNote
+	if err := json.Unmarshal([]byte(text), &note); err != nil {
+		return err
+	}
+	return metadata.WriteCopyNote(dd.data+suffix, note)
 }
 
 // move renames the snapshot and log directories of generation p into data directories with the given suffix, and copies

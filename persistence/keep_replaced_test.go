@@ -20,6 +20,8 @@ const goldenKept = "testdata/kept1"
 
 var keptTerms = peermsg.EpochHistory{{First: 1, Number: 1 << 60}, {First: 2, Number: 7}}
 
+var keptContent = peermsg.CopyContent{Cause: peermsg.CopyUnproven, Zxid: 7}
+
 // keep replaces a server's data by a received snapshot, and asks for the old data to be moved aside.
 func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	t.Helper()
@@ -32,7 +34,7 @@ func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err = in.KeepReplacedData()
+	dir, err = in.KeepReplacedData(keptContent)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +113,7 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.KeepReplacedData(); err != nil {
+	if _, err := in.KeepReplacedData(keptContent); err != nil {
 		t.Fatal(err)
 	}
 	if err := in.recordQuarantine(); err != nil {
@@ -139,7 +141,7 @@ func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.KeepReplacedData(); err == nil || !strings.Contains(err.Error(), "remove") {
+	if _, err := in.KeepReplacedData(keptContent); err == nil || !strings.Contains(err.Error(), "remove") {
 		t.Errorf("got %v; want an error that mentions 'remove'", err)
 	}
 	if err := in.Abort(); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"troupe/persistence/metadata"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire"
@@ -25,8 +26,9 @@ type IncomingSnapshot struct {
 	received         int64
 	history          peermsg.EpochHistory
 	runs             peermsg.StandaloneRuns
-	quarantineSuffix string // suffix of the directory that keeps the replaced data; "" deletes them
-	mayBeActive      bool   // Finish may have activated the received snapshot, so Abort must not remove it
+	quarantineSuffix string            // suffix of the directory that keeps the replaced data; "" deletes them
+	copyNote         metadata.CopyNote // for that directory
+	mayBeActive      bool              // Finish may have activated the received snapshot, so Abort must not remove it
 }
 
 // ReceiveSnapshot begins to receive the snapshot at zxid. digest is the tree's digest, which is stored unchecked.

@@ -45,6 +45,7 @@ type Server struct {
 	diskFault      atomic.Uint32 // a peermsg.DiskFault
 	dirCheck       atomic.Pointer[func() DirErrors]
 	ensembleFaults atomic.Pointer[peermsg.Faults]
+	keptCopies     atomic.Pointer[[]peermsg.KeptCopy]
 	lostWrites     atomic.Pointer[[]peermsg.LostWrites]
 }
 
@@ -69,6 +70,17 @@ func (s *Server) LostWrites() []peermsg.LostWrites {
 	}
 	return nil
 }
+
+// KeptCopies returns the reports of the members' copies of replaced data. The caller must not change them.
+func (s *Server) KeptCopies() []peermsg.KeptCopy {
+	if reports := s.keptCopies.Load(); reports != nil {
+		return *reports
+	}
+	return nil
+}
+
+// SetKeptCopies sets the result of KeptCopies.
+func (s *Server) SetKeptCopies(reports []peermsg.KeptCopy) { s.keptCopies.Store(&reports) }
 
 // SetLostWrites sets the result of LostWrites.
 func (s *Server) SetLostWrites(reports []peermsg.LostWrites) { s.lostWrites.Store(&reports) }

@@ -1,10 +1,12 @@
 package zab
 
 import (
+	"fmt"
 	"slices"
 
 	"troupe/cluster/origin"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -16,9 +18,10 @@ import (
 //	                                  missing                   keeps a copy of its data, and reports LogDiverged
 //	                                  unproven                  keeps a copy of its data
 //	never known to be committed       not found                 saves them, in a SaveTail
+//	imported, and applied             after its start           keeps a copy of its data
 //
-// Unproven raises no alarm, because ordinary events lead to it: a server that was down for more elections than a history
-// holds, or a clone whose records an earlier release has written.
+// The other copies are only warned of, because ordinary events lead to them: a server that was down for more elections than a
+// history holds, a clone whose records an earlier release has written, or the uncommitted tail of ZooKeeper's leader.
 
 // SaveTail keeps a copy of records that this server is about to drop, and has never known to be committed.
 type SaveTail struct{ Records []schema.Record }
@@ -38,6 +41,9 @@ const (
 // ReplacedDataCopy returns the decision about the snapshot that has begun.
 func (f *Follower) ReplacedDataCopy() Copy { return f.replacedDataCopy }
 
+// ReplacedData describes the copy that ReplacedDataCopy asks for.
+func (f *Follower) ReplacedData() peermsg.CopyContent { return f.replacedData }
+
 // beforeTruncate saves the records after a zxid. onTruncate has made sure that none is committed.
 func (f *Follower) beforeTruncate(after wire.Zxid, out []Effect) []Effect {
 	return f.saveTail(func(z wire.Zxid) bool { return z > after }, out)
@@ -50,6 +56,7 @@ func (f *Follower) beforeSnapshot(at wire.Zxid, out []Effect) []Effect {
 	presence := leaders.Find(own)
 	if presence == origin.Missing && !f.diverged {
 		f.diverged = true
+		f.replacedData.Zxid = own.CommittedZxid
 		out = append(out, LogDiverged{own.CommittedZxid, at})
 	}
 	// The first releases have no history, and an import leaves ZooKeeper's files or the backup as they are.
@@ -57,14 +64,56 @@ func (f *Follower) beforeSnapshot(at wire.Zxid, out []Effect) []Effect {
 	digestMismatch := f.pos.NeedSnapshot && !f.pos.Imported
 	isProvenClone := own.IsStandalone && presence == origin.Found
 	neverJoined := f.pos.wasStandalone() && f.pos.ClusterID == "" && !isProvenClone
+	content := peermsg.CopyContent{Zxid: max(own.CommittedZxid, f.pos.CommittedZxid)}
+	switch {
+	case f.diverged:
+		content.Cause = peermsg.CopyDiverged
+		content.Zxid = f.replacedData.Zxid
+		content.FirstLostZxid = leaders.FirstMissing(own.At(content.Zxid), f.pos.EpochEnds)
+	case neverJoined:
+		content.Cause = peermsg.CopyStandalone
+	case f.hasLongerImport():
+		content.Cause = peermsg.CopyLongerImport
+		content.EnsembleImportZxid, _ = f.leaderHistory.Start()
+	case isUnproven:
+		content.Cause = peermsg.CopyUnproven
+	case digestMismatch:
+		content.Cause = peermsg.CopyDigestMismatch
+	}
+	f.replacedData = content
 	switch {
 	case f.diverged, neverJoined, digestMismatch && f.pos.wasStandalone():
 		f.replacedDataCopy = CopyRequired
 		return out
-	case isUnproven, digestMismatch:
+	case content.Cause != "":
 		f.replacedDataCopy = CopyIfPossible
 	}
 	return f.saveTail(func(z wire.Zxid) bool { return z <= f.pos.LastZxid && leaders.Find(own.At(z)) != origin.Found }, out)
+}
+
+// hasLongerImport reports whether this server's tree has imported records after those from which the ensemble has begun. It
+// leaves out a recovered disk and the files of a standalone ZooKeeper, whose commit point is known.
+func (f *Follower) hasLongerImport() bool {
+	applied := f.pos.CommittedZxid
+	switch {
+	case !f.pos.Imported, f.pos.Recovered, f.pos.Origin().FromStandalone:
+		return false
+	case f.pos.History.TenureID(applied.Epoch()) != 0: // a leader has sent those records
+		return false
+	}
+	start, isKnown := f.leaderHistory.Start()
+	return isKnown && applied > start
+}
+
+// refuseToContinueLongerImport asks for a snapshot, so that a longer import passes the gate. The leader may not see the need:
+// if the import ends at 0x300000040 and the ensemble has begun from 0x20000000d, the ensemble has an epoch 3 of its own.
+func (f *Follower) refuseToContinueLongerImport(out []Effect) []Effect {
+	if hasAsked := f.pos.NeedSnapshot || f.pos.UnverifiedImport; hasAsked || !f.hasLongerImport() {
+		return out
+	}
+	f.ended = true
+	return append(out, RoleEnded{NeedSnapshot: true,
+		Reason: fmt.Sprintf("this server has imported data up to %v, and the ensemble has begun from earlier ones", f.pos.CommittedZxid)})
 }
 
 // saveTail saves the unapplied records that are about to be lost.

@@ -46,7 +46,6 @@ func TestFollower_KeepsAndReportsWhatASnapshotWouldLose(t *testing.T) {
 		"a clone that has written once":    {own: standalone(5, original.Begin(4, 8)), leaders: leaders, copy: CopyRequired, reports: true},
 		"an older standalone ZooKeeper":    {own: imported(9), leaders: leaders},
 		"a later standalone ZooKeeper":     {own: imported(10), leaders: leaders, copy: CopyRequired, reports: true},
-		"a former leader's imported tail":  {own: imported(z(1, 7)), leaders: leaders},
 		"an unfinished copy of other data": {own: Position{LostLog: true, LastZxid: 20, CommittedZxid: 20}, leaders: leaders},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -45,6 +45,7 @@ type Follower struct {
 
 	diverged         bool // LogDiverged has been reported
 	replacedDataCopy Copy
+	replacedData     peermsg.CopyContent // what that copy has
 
 	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
 	// durable.
@@ -236,10 +237,12 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.TenureHistory:
 		f.leaderHistory = m.EpochHistory
 		f.historyUnstored = true
+		return f.refuseToContinueLongerImport(out)
 	case *peermsg.RunHistory:
 		f.leaderRuns = m.Runs
 	case *peermsg.LogDiverged:
 		f.diverged = true
+		f.replacedData.Zxid = m.LearnerZxid
 		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
 		return append(out, StepDown{m.Server})

@@ -41,6 +41,18 @@ func (l *Log) storeNotedCommit() error {
 	return l.SetCommitted(noted)
 }
 
+// StoreCommitPoint stores in the log itself the commit point that only the high watermark may have, so that the log can be
+// moved away from that file.
+func (l *Log) StoreCommitPoint() error {
+	l.write.Lock()
+	defer l.write.Unlock()
+	z := l.CommittedZxid()
+	if l.watermark != nil {
+		z = max(z, min(l.watermark.noted, l.bounds().last.zxid))
+	}
+	return l.set(keyCommitted, encodeZxid(z), func() { l.committed = z })
+}
+
 // Epochs returns Zab's accepted epoch and current epoch.
 func (l *Log) Epochs() (accepted, current wire.Epoch) {
 	l.mu.RLock()

@@ -60,6 +60,9 @@ type NodeInfo struct {
 	// Leftovers is set in the response to a query. Releases up to 0.11.0 do not send it.
 	Leftovers Leftovers `json:"Leftovers,omitzero"`
 
+	// KeptCopies is set in the response to a query, and has all reports that the callee knows. Releases up to 0.12.0 do not send it.
+	KeptCopies []KeptCopy `json:"KeptCopies,omitempty"`
+
 	// Observers is set in a leader's response to an observer's query, since observers have no links to each other.
 	Observers map[wire.ServerID]ServerDetails `json:"Observers,omitempty"`
 

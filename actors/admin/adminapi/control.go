@@ -62,6 +62,15 @@ type EndSession struct {
 // LostWrites is the reply of lost_writes, with the open reports, and of acknowledge, with those that it has closed.
 type LostWrites struct {
 	Reports []LossReport `json:"lost_writes"`
+	Copies  []KeptCopy   `json:"kept_copies,omitempty"`
+}
+
+// KeptCopy says that a server has kept a copy of data that the ensemble may lack.
+type KeptCopy struct {
+	Server    wire.ServerID `json:"server"`
+	Directory string        `json:"directory"`
+	Cause     string        `json:"cause"`
+	Zxid      string        `json:"zxid"` // the last write, in hexadecimal
 }
 
 // LossReport says that the ensemble has lost committed writes.

@@ -185,8 +185,8 @@ func (f *fakeServer) EndSession(id wire.SessionID, _ time.Duration) (bool, error
 	return id == 0x1a, f.refusal
 }
 
-func (f *fakeServer) AcknowledgeLostWrites(time.Duration) ([]peermsg.LostWrites, error) {
-	return f.state.LostWrites(), f.refusal
+func (f *fakeServer) AcknowledgeLostWrites(time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error) {
+	return f.state.LostWrites(), f.state.KeptCopies(), f.refusal
 }
 
 func (f *fakeServer) Inspect(m *responder.Inspect, _ time.Duration) (*responder.InspectResult, error) {

@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire/peermsg"
 )
@@ -16,12 +17,13 @@ const acknowledgeTimeout = 10 * time.Second
 
 // lossAcknowledger is the part of actors.Server that acknowledges lost writes.
 type lossAcknowledger interface {
-	AcknowledgeLostWrites(within time.Duration) ([]peermsg.LostWrites, error)
+	AcknowledgeLostWrites(within time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error)
 }
 
-// lostWrites lists the unacknowledged reports of committed writes that the ensemble has lost.
+// lostWrites lists the unacknowledged reports of committed writes that the ensemble has lost, and of kept copies.
 func (s *commandService) lostWrites(_ *commandRequest) (*adminapi.LostWrites, error) {
-	return describeLostWrites(node.Unacknowledged(s.o.Info.State.LostWrites())), nil
+	known := s.o.Info.State
+	return describeLostWrites(node.Unacknowledged(known.LostWrites()), health.CopiesToWarnOf(known.KeptCopies())), nil
 }
 
 // acknowledge acknowledges the reports that lostWrites lists, and responds with them.
@@ -30,21 +32,29 @@ func (s *commandService) acknowledge(q *commandRequest) (*adminapi.LostWrites, e
 	if !ok {
 		return nil, refusal(http.StatusServiceUnavailable, "this server is starting: try again, or ask another server")
 	}
-	reports, err := server.AcknowledgeLostWrites(acknowledgeTimeout)
+	reports, copies, err := server.AcknowledgeLostWrites(acknowledgeTimeout)
 	for _, r := range reports {
 		event.Event{Type: event.LostWritesAcknowledged, By: q.operator(), Detail: fmt.Sprintf("of server %d, up to zxid %v", r.Server, r.Zxid)}.
 			Emit(s.o.Events, s.o.Log).Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg("an operator has acknowledged the loss of committed writes")
 	}
+	for _, c := range copies {
+		event.Event{Type: event.CopyAcknowledged, By: q.operator(), Detail: fmt.Sprintf("of server %d, up to zxid %v", c.Server, c.Zxid)}.
+			Emit(s.o.Events, s.o.Log).Int64("peer", int64(c.Server)).Str("directory", c.Directory).Msg("an operator has acknowledged a copy of replaced data")
+	}
 	if err != nil {
 		return nil, err
 	}
-	return describeLostWrites(reports), nil
+	return describeLostWrites(reports, copies), nil
 }
 
-func describeLostWrites(reports []peermsg.LostWrites) *adminapi.LostWrites {
+func describeLostWrites(reports []peermsg.LostWrites, copies []peermsg.KeptCopy) *adminapi.LostWrites {
+	var kept []adminapi.KeptCopy
+	for _, c := range copies {
+		kept = append(kept, adminapi.KeptCopy{Server: c.Server, Directory: c.Directory, Cause: string(c.Cause), Zxid: c.Zxid.String()})
+	}
 	all := []adminapi.LossReport{}
 	for _, r := range reports {
 		all = append(all, adminapi.LossReport{Server: r.Server, Zxid: r.Zxid.String(), FoundAt: time.UnixMilli(r.FoundAt).UTC()})
 	}
-	return &adminapi.LostWrites{Reports: all}
+	return &adminapi.LostWrites{Reports: all, Copies: kept}
 }

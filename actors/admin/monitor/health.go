@@ -11,6 +11,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
+	"troupe/actors/sys/shellword"
 	"troupe/actors/telemetry/version"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -49,6 +50,7 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	_, leftovers := f.State.Leftovers.Own()
 	r.Warnings = append(r.Warnings, leftovers...)
 	r.AddLeftovers(f.State.Leftovers.Peer)
+	r.AddKeptCopies(f.State.KeptCopies(), shellword.Quote)
 	if full := memory.UsedPercent(); full >= memory.WarnPercent {
 		r.Warnings = append(r.Warnings, reason.MemoryPressure.Format(full))
 	}

@@ -21,7 +21,7 @@ type IncomingSnapshot interface {
 	PutChunk(chunk []byte) error
 	// KeepReplacedData makes Finish move the current data to a quarantine directory instead of deleting it, and
 	// returns that directory.
-	KeepReplacedData() (dir string, err error)
+	KeepReplacedData(peermsg.CopyContent) (dir string, err error)
 	// SetHistory sets the tenure history that Finish stores with the snapshot.
 	SetHistory(peermsg.EpochHistory)
 	// SetRuns sets the standalone runs that Finish stores with the snapshot.
@@ -49,6 +49,7 @@ type snapshotReceipt struct {
 	bytesReceived  uint64
 	lastReportAt   time.Time
 	chunks         chan *peermsg.SnapshotChunk
+	replaced       peermsg.CopyContent
 	quarantine     bool // quarantine the current data, which may be the only copy of some writes
 	mustQuarantine bool // fail the transfer if the current data cannot be quarantined
 	complete       bool // the snapshot is complete and must not be aborted; set before the queue closes
@@ -63,7 +64,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
 	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(),
 		runs: f.zab.LeaderRuns(), quarantine: f.zab.ReplacedDataCopy() != zab.NoCopy, mustQuarantine: f.zab.ReplacedDataCopy() == zab.CopyRequired,
-		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
+		replaced: f.zab.ReplacedData(), chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	c.Send(c.Parent(), &role.TurnAwayClients{}) // no connection survives the restart from the snapshot
 	self := c.Self()
@@ -81,7 +82,7 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 	in.SetHistory(r.history)
 	in.SetRuns(r.runs)
 	if r.quarantine {
-		if err := f.quarantine(in, r.mustQuarantine); err != nil {
+		if err := f.quarantine(in, r.replaced, r.mustQuarantine); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			tell(&snapshotStored{err: err})
 			return
@@ -125,10 +126,14 @@ func (f *Follower) onTailSaved(m *txlog.TailSaved) {
 
 // quarantine quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure
 // to do so is only logged, so that a corrupt replica can recover without an operator.
-func (f *Follower) quarantine(in IncomingSnapshot, insist bool) error {
-	switch dir, err := in.KeepReplacedData(); {
+func (f *Follower) quarantine(in IncomingSnapshot, content peermsg.CopyContent, insist bool) error {
+	switch dir, err := in.KeepReplacedData(content); {
+	case err == nil && content.Cause == peermsg.CopyLongerImport: // ordinary after a crash of ZooKeeper, unlike the other causes
+		event.LongerImportKept.Emit(f.o.Events, f.o.Logger).Str("directory", dir).
+			Stringer("own", content.Zxid).Stringer("leaders", content.EnsembleImportZxid).
+			Msg("keeping a copy of this server's import, which has more writes than the one from which the ensemble has begun")
 	case err == nil:
-		event.DataQuarantined.Emit(f.o.Events, f.o.Logger).Str("directory", dir).
+		event.DataQuarantined.Emit(f.o.Events, f.o.Logger).Str("directory", dir).Str("cause", string(content.Cause)).
 			Msg("keeping a copy of this server's data before the leader's snapshot replaces it, " +
 				"because it may have writes that the ensemble lacks; delete the copy when you no longer need it")
 	case insist:

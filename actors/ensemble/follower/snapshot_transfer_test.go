@@ -15,12 +15,14 @@ type fakeIncoming struct {
 	quarantineErr          error // the error that KeepReplacedData returns
 }
 
-func (i *fakeIncoming) PutChunk([]byte) error             { i.put++; return i.err }
-func (i *fakeIncoming) KeepReplacedData() (string, error) { return "", i.quarantineErr }
-func (i *fakeIncoming) SetHistory(peermsg.EpochHistory)   {}
-func (i *fakeIncoming) SetRuns(peermsg.StandaloneRuns)    {}
-func (i *fakeIncoming) Finish() error                     { i.finished++; return nil }
-func (i *fakeIncoming) Abort() error                      { i.aborted++; return nil }
+func (i *fakeIncoming) PutChunk([]byte) error { i.put++; return i.err }
+func (i *fakeIncoming) KeepReplacedData(peermsg.CopyContent) (string, error) {
+	return "", i.quarantineErr
+}
+func (i *fakeIncoming) SetHistory(peermsg.EpochHistory) {}
+func (i *fakeIncoming) SetRuns(peermsg.StandaloneRuns)  {}
+func (i *fakeIncoming) Finish() error                   { i.finished++; return nil }
+func (i *fakeIncoming) Abort() error                    { i.aborted++; return nil }
 
 // TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops: a snapshot whose last chunk arrives after the role has
 // ended is deleted. By then the server may have acknowledged transactions that the snapshot lacks.

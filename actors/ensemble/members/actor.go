@@ -65,6 +65,8 @@ type (
 	warningCleared struct{ peer wire.ServerID }
 	// checkRemoval is the timer of a server that may have to rejoin. servingSince identifies the role that has set it.
 	checkRemoval struct{ servingSince time.Time }
+	// checkCopies is the timer of copyCheckInterval.
+	checkCopies struct{}
 	// leaveConfirmed says that the leader has removed this server at its request.
 	leaveConfirmed struct{ replyTo *actor.PID }
 )
@@ -130,6 +132,7 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.storeDynamicConfig()
 		a.startLocating(c)
 		go a.watchConfig()
+		sendAfter(c, copyCheckInterval, &checkCopies{})
 	case *holdEnded:
 		a.storeDynamicConfig()
 	case *firstRulesStored:
@@ -156,6 +159,8 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.onLeaveConfirmed(m)
 	case *AcknowledgeLostWrites:
 		a.onAcknowledgeLostWrites(c)
+	case *checkCopies:
+		a.onCheckCopies(c)
 	case *votersAbsent:
 		a.onVotersAbsent(m)
 	case *warningCleared:

@@ -64,7 +64,7 @@ func newEnsemble(o Options, data *logreplay.Data) *Ensemble {
 	e.discoveryEndpoint = discoveryEndpoint{o: o, actors: &e.actorRefs, file: &e.memberFile, identity: &e.dataIdentity,
 		view: &e.activeView, addresses: &e.addressBook}
 	e.lineageProber = lineageProber{o: o, identity: &e.dataIdentity, view: &e.activeView, links: &e.linkedPeers, addresses: &e.addressBook,
-		endpoint: &e.discoveryEndpoint, trust: &e.trustSetting}
+		endpoint: &e.discoveryEndpoint, trust: &e.trustSetting, reports: &e.lostWritesReports}
 	e.addressFinder = addressFinder{o: o, links: &e.linkedPeers, addresses: &e.addressBook, endpoint: &e.discoveryEndpoint}
 	e.clientPortProber = clientPortProber{o: o, view: &e.activeView}
 	e.lostWritesReports = lostWritesReports{o: o, actors: &e.actorRefs}

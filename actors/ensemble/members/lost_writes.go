@@ -1,16 +1,19 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
+	"troupe/actors/sys/shellword"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
@@ -29,9 +32,10 @@ type (
 	AcknowledgeLostWrites struct{}
 )
 
-// LostWritesAcknowledged has the reports that were unacknowledged. If Err is set, they are acknowledged only in memory.
+// LostWritesAcknowledged has the reports, and the copies, that were unacknowledged. If Err is set, they are acknowledged only in memory.
 type LostWritesAcknowledged struct {
 	Reports []peermsg.LostWrites
+	Copies  []peermsg.KeptCopy
 	Err     error
 }
 
@@ -42,6 +46,8 @@ type lostWritesReports struct {
 
 	update sync.Mutex // never held during I/O
 	store  sync.Mutex
+
+	copyCheckFails atomic.Bool
 }
 
 // loadLostWrites reports the stored losses again.
@@ -50,6 +56,7 @@ func (l *lostWritesReports) loadLostWrites() error {
 	if err != nil {
 		return err
 	}
+	l.checkKeptCopies()
 	l.mergeLostWrites(stored)
 	if !slices.Equal(stored, l.o.State.LostWrites()) { // a repair has discarded the file
 		l.storeLostWritesOrWarn()
@@ -63,7 +70,7 @@ func (l *lostWritesReports) ReportLostWrites(reports []peermsg.LostWrites) {
 	for _, r := range l.mergeLostWrites(reports) {
 		event.Event{Type: event.WritesLost, Time: time.UnixMilli(r.FoundAt), Server: r.Server, Detail: fmt.Sprint("up to zxid ", r.Zxid),
 			Key: fmt.Sprint("writes lost ", r.LossID)}.Emit(l.o.Events, l.o.Log).
-			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r)))
+			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r, nil)))
 	}
 	l.actors.diskUsers.Go(l.storeLostWritesOrWarn)
 }
@@ -76,10 +83,15 @@ func (l *lostWritesReports) mergeLostWrites(reports []peermsg.LostWrites) (added
 	after := node.MergeLostWrites(before, reports)
 	open := node.Unacknowledged(after)
 	l.o.State.SetLostWrites(after)
-	l.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(open))
+	l.updateWarning()
 	return slices.DeleteFunc(open, func(r peermsg.LostWrites) bool {
 		return slices.ContainsFunc(before, func(known peermsg.LostWrites) bool { return known.LossID == r.LossID })
 	})
+}
+
+// updateWarning needs the mutex update.
+func (l *lostWritesReports) updateWarning() {
+	l.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(node.Unacknowledged(l.o.State.LostWrites()), l.o.State.KeptCopies()))
 }
 
 func (l *lostWritesReports) storeLostWrites() error {
@@ -99,17 +111,28 @@ func (a *membersActor) onAcknowledgeLostWrites(c actor.Context) {
 	open := node.Unacknowledged(a.o.State.LostWrites())
 	sender := c.Sender()
 	a.mergeLostWrites(node.Acknowledge(open))
-	a.write(func() { a.root.Send(sender, &LostWritesAcknowledged{Reports: open, Err: a.storeLostWrites()}) })
+	copies := health.CopiesToWarnOf(a.o.State.KeptCopies())
+	for i := range copies {
+		copies[i].Acknowledged = true
+	}
+	a.mergeKeptCopies(copies)
+	a.write(func() {
+		err := a.storeLostWrites()
+		if len(copies) > 0 {
+			err = errors.Join(err, a.syncKeptCopies())
+		}
+		a.root.Send(sender, &LostWritesAcknowledged{Reports: open, Copies: copies, Err: err})
+	})
 }
 
 // lostWritesWarning returns the warning about unacknowledged reports, or the zero Reason if there are none.
-func lostWritesWarning(open []peermsg.LostWrites) health.Reason {
+func lostWritesWarning(open []peermsg.LostWrites, copies []peermsg.KeptCopy) health.Reason {
 	if len(open) == 0 {
 		return health.Reason{}
 	}
 	var losses []string
 	for _, r := range open[:min(len(open), maxDescribedLosses)] {
-		losses = append(losses, describeLoss(r))
+		losses = append(losses, describeLoss(r, copies))
 	}
 	if more := len(open) - len(losses); more > 0 {
 		losses = append(losses, fmt.Sprintf("and %d more", more))
@@ -117,6 +140,22 @@ func lostWritesWarning(open []peermsg.LostWrites) health.Reason {
 	return reason.WritesLost.New(strings.Join(losses, "; "))
 }
 
-func describeLoss(r peermsg.LostWrites) string {
-	return fmt.Sprintf("server %d had writes up to zxid %v, found at %s", r.Server, r.Zxid, time.UnixMilli(r.FoundAt).UTC().Format(time.RFC3339))
+// describeLoss describes a report. Once its server has made the copy, that says where the loss begins, and how to list it.
+func describeLoss(r peermsg.LostWrites, copies []peermsg.KeptCopy) string {
+	var from, command string
+	i := slices.IndexFunc(copies, func(c peermsg.KeptCopy) bool {
+		return c.Cause == peermsg.CopyDiverged && c.Server == r.Server && c.Zxid == r.Zxid
+	})
+	if i >= 0 {
+		var fromFlag string
+		if first := copies[i].FirstLostZxid; first != 0 {
+			from = fmt.Sprintf(" from zxid %v", first)
+			fromFlag = fmt.Sprintf(" --from-zxid %v", first)
+		}
+		if !copies[i].Deleted {
+			command = fmt.Sprintf("; list them on its machine with `troupe log / --below --values --data %s%s --to-zxid %v`",
+				shellword.Quote(copies[i].Directory), fromFlag, r.Zxid)
+		}
+	}
+	return fmt.Sprintf("server %d had writes%s up to zxid %v, found at %s%s", r.Server, from, r.Zxid, time.UnixMilli(r.FoundAt).UTC().Format(time.RFC3339), command)
 }

@@ -160,6 +160,11 @@ type incoming struct {
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
 	log := i.store.Log()
+	if i.KeepsReplacedData() {
+		if err := log.StoreCommitPoint(); err != nil {
+			return errors.Join(err, i.Abort())
+		}
+	}
 	old := zab.DiskState{LastZxid: logreplay.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact(), History: log.EpochHistory()}
 	old.AcceptedEpoch, old.CurrentEpoch = log.Epochs()
 	old.Imported, _ = log.ImportStatus()

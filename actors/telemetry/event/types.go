@@ -71,6 +71,7 @@ var (
 	DigestMismatch          = define("digest_mismatch", failure, KindRepair, "the tree of server {server} differs from that of other servers")
 	LogDiverged             = define("log_diverged", warning, KindRepair, "server {server} has committed writes that the ensemble lacks")
 	DataQuarantined         = define("data_quarantined", warning, KindRepair, "server {server} kept a copy of its data before a snapshot replaced it")
+	LongerImportKept        = define("longer_import_kept", warning, KindRepair, "server {server} kept a copy of an import that has more writes than the ensemble began with")
 	UnusedDataQuarantined   = define("unused_data_quarantined", info, KindRepair, "server {server} quarantined its unused standalone data, and started empty")
 	QuarantineFailed        = define("quarantine_failed", warning, KindRepair, "server {server} could not keep a copy of the data that a snapshot replaced")
 	QuarantineRemoved       = define("quarantine_removed", info, KindRepair, "server {server} removed quarantined data")

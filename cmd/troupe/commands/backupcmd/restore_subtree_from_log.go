@@ -37,7 +37,11 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
 		}
-		return history.ExtractSubtree(dataDir, dataDir, q)
+		logDir := dataDir
+		if cfg := r.target.Config; cfg != nil && backup.HasServerFiles(dataDir) {
+			logDir = backup.InDataLogDir(cfg, dataDir)
+		}
+		return history.ExtractSubtree(dataDir, logDir, q)
 	})
 }
 

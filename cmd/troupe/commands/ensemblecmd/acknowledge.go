@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
+	"troupe/actors/sys/shellword"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/remote"
@@ -22,6 +23,7 @@ import (
 const acknowledgeLong = `Acknowledge that the ensemble has lost committed writes (writes_lost), which
 clears the report from the health, the metrics and the alert of all members. Any
 member accepts the command. A member that is down learns of it when it returns.
+The command also ends the health's warnings of copies that servers have kept.
 
 The command changes no data, and deletes no troupe.before-* directory. A later
 loss is reported again. See Lost writes in 'troupe help recovery'.
@@ -42,34 +44,39 @@ func acknowledge(ctx context.Context, admin *remote.AdminClient) (string, any, e
 	if err := admin.Command(ctx, http.MethodPost, "acknowledge", &answer); err != nil {
 		return "", nil, err
 	}
-	if len(answer.Reports) == 0 {
+	if len(answer.Reports) == 0 && len(answer.Copies) == 0 {
 		return "there is no report of lost writes to acknowledge", answer, nil
 	}
 	var lines []string
 	for _, l := range answer.Reports {
 		lines = append(lines, fmt.Sprintf("acknowledged: server %d had writes up to zxid %s, found at %s", l.Server, l.Zxid, l.FoundAt.Format(time.RFC3339)))
 	}
-	if err := awaitAcknowledgement(ctx, admin, answer.Reports); err != nil {
+	for _, c := range answer.Copies {
+		lines = append(lines, fmt.Sprintf("acknowledged: server %d keeps a copy of its data up to zxid %s in %s", c.Server, c.Zxid, shellword.Quote(c.Directory)))
+	}
+	if err := awaitAcknowledgement(ctx, admin, answer); err != nil {
 		return "", nil, fmt.Errorf("the loss is acknowledged on this server, but maybe not yet on all others: %w", err)
 	}
 	return strings.Join(lines, "\n"), answer, nil
 }
 
-// awaitAcknowledgement waits until no serving member reports the losses any more.
-func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses []adminapi.LossReport) error {
+// awaitAcknowledgement waits until no serving member reports the losses or the copies any more.
+func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, closed adminapi.LostWrites) error {
 	report, err := admin.Health(ctx)
 	if err != nil {
 		return err
 	}
 	isAcknowledged := func(l adminapi.LossReport) bool {
-		return slices.ContainsFunc(losses, func(o adminapi.LossReport) bool { return o.Server == l.Server && o.Zxid == l.Zxid })
+		return slices.ContainsFunc(closed.Reports, func(o adminapi.LossReport) bool { return o.Server == l.Server && o.Zxid == l.Zxid })
 	}
+	isAcknowledgedCopy := func(c adminapi.KeptCopy) bool { return slices.Contains(closed.Copies, c) }
 	for _, m := range report.Members {
 		for m.State == health.Serving && m.ID != report.ReportedBy {
 			// A member that does not answer may run an earlier release, or refuse relayed requests. It needs no help to learn.
 			var open adminapi.LostWrites
 			err := admin.Member(m.ID).Command(ctx, http.MethodGet, "lost_writes", &open)
-			if err != nil || !slices.ContainsFunc(open.Reports, isAcknowledged) {
+			stillReports := slices.ContainsFunc(open.Reports, isAcknowledged) || slices.ContainsFunc(open.Copies, isAcknowledgedCopy)
+			if err != nil || !stillReports {
 				break
 			}
 			if ctxtime.Sleep(ctx, target.PollInterval) != nil {

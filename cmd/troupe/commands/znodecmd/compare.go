@@ -15,7 +15,7 @@ import (
 const compareLong = `Compare two trees: every znode with its data, its ACL and all fields of its
 stat. Each tree is given as the address of a running server, or as the data
 directory or zoo.cfg of a stopped one. The servers may be Apache ZooKeeper or
-Troupe.
+Troupe. A directory troupe.before-... with a server's earlier data works too.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
 /zookeeper/config are left out, since they differ from server to server. The

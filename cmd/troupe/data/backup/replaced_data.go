@@ -37,13 +37,21 @@ func hasFiles(dir, kind string) bool {
 	return err == nil && slices.ContainsFunc(there, func(e os.DirEntry) bool { return e.IsDir() && strings.HasPrefix(e.Name()+".", kind+".") })
 }
 
-// errPartialData means that only one of a server's dataDir and dataLogDir was named.
-var errPartialData = errors.New("is an incomplete copy of a server's data")
+// InDataLogDir returns where a server keeps the log that belongs to a directory such as troupe.before-<time> in its dataDir.
+func InDataLogDir(cfg *config.Config, dir string) string {
+	return filepath.Join(cfg.DataLogDir, filepath.Base(filepath.Clean(dir)))
+}
+
+// ErrPartialData means that only one of a server's dataDir and dataLogDir was named.
+var ErrPartialData = errors.New("is an incomplete copy of a server's data")
 
 // SymlinkDataDirs creates a temporary dataDir and dataLogDir whose symlinks point to a server's state and WAL directories,
 // so that data moved aside by a restore can be opened. The directories may be given in any order; see HasServerFiles.
 // The caller must remove the returned parent directory.
 func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err error) {
+	if note, _ := metadata.ReadCopyNote(dirs[0]); note != nil && note.LogDirectory != "" { // otherwise the caller has to name both
+		dirs = append(slices.Clip(dirs), note.LogDirectory)
+	}
 	parent, err = os.MkdirTemp("", "troupe-data-")
 	if err != nil {
 		return "", "", "", err
@@ -56,8 +64,8 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	for _, kind := range []string{"state", "log"} {
 		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
 		if i < 0 {
-			return "", "", "", fmt.Errorf("%s %w: the restore that saved it split the data between dataDir and dataLogDir. "+
-				"Each has a directory of this name: pass the other directory with a second --data", dirs[0], errPartialData)
+			return "", "", "", fmt.Errorf("%s %w: the server has split the data between dataDir and dataLogDir. "+
+				"Each has a directory of this name: pass the other directory with a second --data", dirs[0], ErrPartialData)
 		}
 		dir, err := filepath.Abs(dirs[i])
 		if err == nil {
@@ -85,9 +93,9 @@ type quarantinedData struct {
 
 // readQuarantined reads the data that an earlier restore has moved aside to dir, up to the last request that the server has logged.
 func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *quarantinedData, err error) {
-	parent, state, logs, err := SymlinkDataDirs(dir, filepath.Join(cfg.DataLogDir, filepath.Base(filepath.Clean(dir))))
-	if errors.Is(err, errPartialData) {
-		return nil, fmt.Errorf("%s %w: the matching directory in dataLogDir (%s) is missing or incomplete", dir, errPartialData, cfg.DataLogDir)
+	parent, state, logs, err := SymlinkDataDirs(dir, InDataLogDir(cfg, dir))
+	if errors.Is(err, ErrPartialData) {
+		return nil, fmt.Errorf("%s %w: the matching directory in dataLogDir (%s) is missing or incomplete", dir, ErrPartialData, cfg.DataLogDir)
 	}
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -15,7 +16,10 @@ import (
 	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/data/backup"
 	"troupe/persistence"
+	"troupe/persistence/unlocked"
 	"troupe/wire/client"
 )
 
@@ -26,7 +30,8 @@ type Options struct {
 	Log    zerolog.Logger
 }
 
-// ReadTree reads a tree. source is a stopped server's data directory or zoo.cfg, or the addresses of running servers.
+// ReadTree reads a tree. source is a stopped server's data directory or zoo.cfg, a directory with data that a server has set
+// aside, or the addresses of running servers.
 func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	t := &Tree{Name: source, Nodes: make(map[string]Node)}
 	info, err := os.Stat(source)
@@ -36,6 +41,8 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	case err != nil && hasChroot(source):
 		err = errors.New("compare reads whole trees, and does not apply a chroot: compare the outputs of 'troupe export --path' instead")
 	case err != nil:
+	case info.IsDir() && isSetAside(source):
+		err = t.readSetAside(ctx, o)
 	case info.IsDir():
 		cfg := config.Default()
 		cfg.DataDir, cfg.DataLogDir = source, source
@@ -80,11 +87,46 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	if err != nil {
 		return err
 	}
+	t.addAll(tree)
+	return nil
+}
+
+func (t *Tree) addAll(tree *znode.Tree) {
 	for path, z := range tree.All() {
 		_, children := tree.Lookup(path)
 		t.add(path, z.Data, *z.ACL, z.Stat(children))
 	}
-	return nil
+}
+
+// isSetAside reports whether a directory is like troupe.before-<time>. ZooKeeper's dataDir may have a subdirectory "log" too.
+func isSetAside(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "version-2"))
+	return err != nil && backup.HasServerFiles(dir)
+}
+
+// readSetAside reads data that a server has set aside, and changes none of their files.
+func (t *Tree) readSetAside(ctx context.Context, o Options) error {
+	dirs := []string{t.Name}
+	if path := target.ConfigPathOf(ctx, filepath.Join(t.Name, "..")); path != "" {
+		if cfg, err := config.LoadPartial(path); err == nil { // a log that is not found is reported below
+			dirs = append(dirs, backup.InDataLogDir(&cfg, t.Name))
+		}
+	}
+	parent, state, log, err := backup.SymlinkDataDirs(dirs...)
+	if errors.Is(err, backup.ErrPartialData) {
+		return errors.New("the directory has only a part of the data: dataDir and dataLogDir each have a directory of this name. " +
+			"Name the one in the dataDir of a running server, or copy the contents of both into one directory")
+	}
+	if err != nil {
+		return err
+	}
+	cfg := config.Default()
+	cfg.DataDir, cfg.DataLogDir = state, log
+	data, err := logreplay.ReadOfflineData(&cfg, unlocked.New().Options(), o.Log)
+	if err == nil {
+		t.addAll(data.Tree)
+	}
+	return errors.Join(err, os.RemoveAll(parent)) // removes only the symlinks
 }
 
 // maxReadAttempts is the maximum number of times that a tree is read if clients keep writing to it during the read.

@@ -1,0 +1,272 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
+	"troupe/bench/servers"
+	"troupe/bench/servers/alarms"
+	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
+	"troupe/cluster/health"
+	"troupe/persistence"
+	"troupe/persistence/unlocked"
+	"troupe/wire"
+	"troupe/wire/client"
+	"troupe/wire/schema"
+)
+
+// run runs a command line that the product or the manual has printed, and returns its output.
+func (e *ensemble) run(line string) string {
+	e.Helper()
+	out, err := e.troupe(strings.Fields(line)[1:]...)
+	if err != nil {
+		e.Fatalf("%s: %v: %s", line, err, out)
+	}
+	return out
+}
+
+// awaitMatch waits until a server's health has a problem or a warning that matches a pattern, and returns the submatches.
+func (e *ensemble) awaitMatch(server int, pattern string) (match []string) {
+	e.Helper()
+	e.awaitReport(server, pattern, func(h health.Report) bool {
+		match = regexp.MustCompile(pattern).FindStringSubmatch(strings.Join(append(h.Problems, h.Warnings...), "\n"))
+		return match != nil
+	})
+	return match
+}
+
+// wantValues checks the data of znodes below a path.
+func (e *ensemble) wantValues(root string, want map[string]string) {
+	e.Helper()
+	tree := e.wantEqualTrees()
+	for name, value := range want {
+		if got := tree[root+name].Data; got != value {
+			e.Errorf("%s = %q, want %q", root+name, got, value)
+		}
+	}
+}
+
+// loss is what server 0 has acknowledged, and the ensemble lacks.
+type loss struct {
+	first, last wire.Zxid
+	values      map[string]string // by the path below /app
+}
+
+// loseWrites has servers 1 and 2 serve from old disks. Server 0 stays stopped, with a trimmed log, and with a checkpoint among
+// the lost writes.
+func (e *ensemble) loseWrites(logDir string) loss {
+	e.Helper()
+	e.up()
+	e.puts(0, "/app", 30)
+	e.wantEqualTrees()
+	e.stop(0, 1, 2)
+	yesterday := e.TempDir()
+	require.NoError(e.T, os.CopyFS(filepath.Join(yesterday, "data"), os.DirFS(e.data(2))))
+	e.up(0, 2)
+
+	l := loss{values: make(map[string]string)}
+	c := e.session(0, waitTimeout)
+	note := func(path, value string, err error) {
+		require.NoError(e.T, err)
+		l.values[strings.TrimPrefix(path, "/app")] = value
+		l.last = c.LastZxid()
+		if l.first == 0 {
+			l.first = l.last
+		}
+	}
+	for i := range 20 {
+		value := fmt.Sprint("lost-", i)
+		_, err := c.Set(e.ctx, fmt.Sprint("/app/", i), []byte(value+"-set"), -1)
+		note(fmt.Sprint("/app/", i), value+"-set", err)
+		path, err := c.Create(e.ctx, "/app/job-", []byte(value+"-job"), wire.OpenACL, wire.ModePersistentSequential)
+		note(path, value+"-job", err)
+	}
+	wait.NoError(e.T, func() error {
+		state, log, _, err := persistence.Open(e.data(0), filepath.Join(e.data(0), logDir), unlocked.New().Options())
+		if err != nil {
+			return err
+		}
+		if checkpoint, _ := state.ZxidAndDigest(); checkpoint <= l.first {
+			err = fmt.Errorf("the checkpoint at %v precedes the lost writes, which begin at %v", checkpoint, l.first)
+		}
+		return errors.Join(err, log.Close(), state.Close())
+	})
+	e.stop(0, 2) // before the session ends, so that the last record is a write
+	c.Abandon()
+
+	state, log, _, err := persistence.Open(e.data(0), filepath.Join(e.data(0), logDir), persistence.Options{})
+	require.NoError(e.T, err)
+	require.NoError(e.T, errors.Join(log.Trim(wire.MakeZxid(l.first.Epoch(), 1)), log.Close(), state.Close()))
+
+	e.replaceData(2, yesterday)
+	e.up(1, 2)
+	e.put(1, "/later")
+	return l
+}
+
+// commandsOfLostWrites returns the commands in the section "Lost writes" of the manual.
+func commandsOfLostWrites(t *testing.T) (commands []string) {
+	page, err := os.ReadFile("../../../cmd/troupe/manual/recovery.md")
+	require.NoError(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## Lost writes\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, match := range regexp.MustCompile(`(?m)^ +(?:\$ )?(troupe .*)$`).FindAllStringSubmatch(section, -1) {
+		commands = append(commands, match[1])
+	}
+	return commands
+}
+
+func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	for name, logDir := range map[string]string{"one directory": "", "dataLogDir": "wal"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			servertest.ExpectAlarms(t, append(alarms.OfReplacedLog, "writes_lost")...)
+			e := plan(t, mesh.Spec{AdjustSpec: func(_ int, spec *servers.ServerSpec) {
+				spec.Config = slices.Concat(spec.Config, []string{"snapCount=8", "dataLogDir=" + filepath.Join(spec.Dir, "data", logDir)})
+			}})
+			lost := e.loseWrites(logDir)
+			e.up(0)
+			report := e.awaitMatch(1, "from zxid (\\w+) up to zxid (\\w+),.* `(troupe log .* --data (\\S+) .*?)`")
+			if report[2] != lost.last.String() {
+				t.Errorf("the report ends at %s, want %v", report[2], lost.last)
+			}
+			fillIn := strings.NewReplacer("0x20000000f", report[1], "0x200000036", report[2],
+				"/var/lib/troupe/troupe.before-20261228T071500Z", report[4], "/etc/troupe", e.Dir(0))
+			page := commandsOfLostWrites(t)
+			if len(page) != 4 || fillIn.Replace(page[0]) != report[3] {
+				t.Fatalf("the page has the commands %q, want four, and first %q", page, report[3])
+			}
+
+			listing := e.run(report[3])
+			if got := len(regexp.MustCompile(`(?m)^\d.* /\S*`).FindAllString(listing, -1)); got != len(lost.values) || strings.Contains(listing, "*") {
+				t.Errorf("%d writes are listed, want %d committed ones:\n%s", got, len(lost.values), listing)
+			}
+			for name, value := range lost.values {
+				if !regexp.MustCompile(fmt.Sprintf(` ok +/app%s .*\n(    old: .*\n)?    new: %q`, name, value)).MatchString(listing) {
+					t.Errorf("the listing lacks %s = %s:\n%s", name, value, listing)
+				}
+			}
+			if out, _ := e.troupe("compare", report[4], e.Addr(1), "--most", "0"); !strings.Contains(out, `"/app/19": data:`) {
+				t.Errorf("compare does not find a lost value: %s", out)
+			}
+
+			e.run(fillIn.Replace(page[1]))
+			e.wantValues("/app-lost", lost.values)
+			printed := strings.Split(strings.TrimSpace(e.run(fillIn.Replace(page[2]))), "\n")
+			e.run(printed[len(printed)-1])
+			e.wantValues("/app", lost.values)
+			e.run(fillIn.Replace(page[3]))
+			e.awaitReport(1, "no report is left", func(h health.Report) bool { return h.Status == health.Healthy && !warnsOfCopy(h) })
+		})
+	}
+}
+
+// Release 0.12.0 leaves the commit point out of a copy, and does not say where its log is.
+func TestLostWrites_CopyOfAnEarlierReleaseIsRestored(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	servertest.ExpectAlarms(t, append(alarms.OfReplacedLog, "writes_lost")...)
+	released := servertest.ReleasedBinary(t, "37ed9516")
+	e := plan(t, mesh.Spec{AdjustSpec: func(server int, spec *servers.ServerSpec) {
+		spec.Config = slices.Concat(spec.Config, []string{"snapCount=8", "dataLogDir=" + filepath.Join(spec.Dir, "data", "wal")})
+		if server == 0 {
+			spec.Binary = released
+		}
+	}})
+	lost := e.loseWrites("wal")
+	e.up(0)
+	last := e.awaitMatch(1, `had writes up to zxid (\w+)`)[1]
+	kept := e.movedDataDirs(0)[0]
+	e.run(fmt.Sprintf("troupe restore %s/zoo.cfg --from %s --zxid %s --path /app --as /app-lost --apply", e.Dir(0), kept, last))
+	e.wantValues("/app-lost", lost.values)
+	if out, _ := e.troupe("compare", kept, e.Addr(1), "--most", "0"); !strings.Contains(out, `"/app/19": data:`) {
+		t.Errorf("compare does not find a lost value: %s", out)
+	}
+}
+
+func warnsOfCopy(h health.Report) bool {
+	return slices.ContainsFunc(h.Warnings, func(w string) bool { return strings.Contains(w, "may have data that the ensemble lacks") })
+}
+
+// giveZooKeeperFiles gives a server the files of a ZooKeeper that has created znodes with the given zxids.
+func (e *ensemble) giveZooKeeperFiles(server int, zxids ...wire.Zxid) {
+	e.Helper()
+	tree := znode.New()
+	for _, z := range zxids {
+		create := &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", z), Data: []byte("imported"), ACL: wire.OpenACL}
+		r := &schema.Record{Zxid: z, ClusterVersion: schema.ClusterVersionFirst, Op: create.Op(), Request: create}
+		txn, _ := znode.Evaluate(tree, r)
+		tree.ApplyTxn(r, &txn, nil)
+	}
+	epoch := tree.AppliedZxid().Epoch()
+	require.NoError(e.T, os.MkdirAll(e.data(server), 0o700))
+	_, err := importer.Export(e.data(server), tree, epoch, epoch)
+	require.NoError(e.T, err)
+}
+
+func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	shared := wire.MakeZxid(1, 5)
+	for name, c := range map[string]struct{ collides, deletes bool }{
+		"the same epoch":                   {},
+		"a zxid that the ensemble has too": {collides: true, deletes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := plan(t, mesh.Spec{})
+			e.giveZooKeeperFiles(1, shared)
+			e.giveZooKeeperFiles(2, shared)
+			e.up(1, 2)
+			e.puts(1, "/later", 5)
+			further := shared + 1
+			if c.collides {
+				e.use(1, func(conn *client.Conn) error {
+					_, stat, err := conn.Get(e.ctx, "/later", false)
+					further = stat.Czxid
+					return err
+				})
+			}
+			e.giveZooKeeperFiles(0, shared, further)
+			e.up(0)
+			e.wantEqualTrees()
+			warning := e.awaitMatch(2, fmt.Sprintf("server 1 may have data .* %v, .* %v.*version-2.*`(troupe compare (\\S+) .*)`", further, shared))
+			e.run("troupe ensemble health --wait 1m " + filepath.Join(e.Dir(2), "zoo.cfg"))
+			path := fmt.Sprint("/", further)
+			if out, _ := e.troupe(strings.Fields(warning[1])[1:]...); !strings.Contains(out, fmt.Sprintf("%q: znode: there, and missing", path)) {
+				t.Errorf("%s does not find the further write: %s", warning[1], out)
+			}
+			e.run(fmt.Sprintf("troupe restore %s/zoo.cfg --from %s --zxid %v --path %s --apply", e.Dir(0), warning[2], further, path))
+			e.wantValues("", map[string]string{path: "imported"})
+
+			e.stop(0, 1, 2)
+			e.up()
+			for i := range e.Servers {
+				e.awaitReport(i, "the warning outlives a restart", warnsOfCopy)
+			}
+			if c.deletes {
+				require.NoError(t, os.RemoveAll(warning[2]))
+			} else {
+				e.awaitCommand(0, "acknowledged: server 1 keeps a copy", "ensemble", "acknowledge")
+				e.stop(0, 1, 2)
+				e.up()
+			}
+			for i := range e.Servers {
+				e.awaitReport(i, "the warning has ended", func(h health.Report) bool { return h.Status == health.Healthy && !warnsOfCopy(h) })
+			}
+		})
+	}
+}
