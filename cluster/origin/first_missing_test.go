@@ -43,3 +43,14 @@ func TestFirstMissing_OfACloneIsTheStartOfItsRun(t *testing.T) {
 		t.Errorf("got %v, want 0x5", got)
 	}
 }
+
+// The history has no marker where a leader's counter has overflowed.
+func TestFirstMissing_CrossesAnEpochRollover(t *testing.T) {
+	z := wire.MakeZxid
+	first := peermsg.EpochHistory{}.AppendAfter(0, peermsg.LeaderTenure{First: 1, Number: 1})
+	own := Log{History: first.Append(peermsg.LeaderTenure{First: 2, Number: 1}), CommittedZxid: z(2, 3)}
+	leaders := Log{History: first.AppendAfter(z(1, 5), peermsg.LeaderTenure{First: 2, Number: 2})}
+	if got := leaders.Continued().FirstMissing(own, []wire.Zxid{z(2, 3), z(1, 1<<31)}); got != z(1, 6) {
+		t.Errorf("got %v, want %v", got, z(1, 6))
+	}
+}

@@ -79,3 +79,10 @@ func TestFollower_AsksForASnapshotOnceIfItsImportIsLonger(t *testing.T) {
 	_, out = stepTo(own, history)
 	wantEffect[RoleEnded](t, out, false)
 }
+
+// The report of a loss finds its copy by the zxid.
+func TestFollower_GivesACopyTheZxidOfTheLeadersReport(t *testing.T) {
+	own := Position{ClusterID: "e", LogIntact: true, CommittedZxid: 8, LastZxid: 8}
+	f, out := stepTo(own, &peermsg.LogDiverged{LearnerZxid: 7}, &peermsg.SnapshotBegin{})
+	wantEqual(t, "the copy", f.ReplacedData(), peermsg.CopyContent{Cause: peermsg.CopyDiverged, Zxid: firstEffect[LogDiverged](out).LearnerZxid})
+}

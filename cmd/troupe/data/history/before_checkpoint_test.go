@@ -96,3 +96,10 @@ func TestPrint_SaysThatARangeBeginsBeforeTheLog(t *testing.T) {
 		t.Errorf("got %v and %q, want the log's first zxid", err, out.String())
 	}
 }
+
+func TestLog_ShowsNoValueUnlessAsked(t *testing.T) {
+	_, inferred := scanBoth(Query{Path: "/a"}, createOf("/a", "secret", wire.ModePersistent), &wire.SetData{Path: "/a", Version: -1})
+	if len(inferred.Changes) != 2 || slices.ContainsFunc(inferred.Changes, func(c Change) bool { return c.New != nil || c.Requested != nil }) {
+		t.Errorf("got %+v, want two changes without values", inferred.Changes)
+	}
+}
