@@ -37,13 +37,14 @@ type Disk struct {
 
 	t               testing.TB
 	root            string
+	clientAddress   string // it refuses connections
 	last, committed wire.Zxid
 	addresses       map[wire.ServerID]string
 }
 
 // New returns the empty disk of a standalone server.
 func New(t testing.TB) *Disk {
-	d := &Disk{t: t, root: t.TempDir(), Tree: znode.New(), addresses: make(map[wire.ServerID]string)}
+	d := &Disk{t: t, root: t.TempDir(), clientAddress: deadport.Closed(t), Tree: znode.New(), addresses: make(map[wire.ServerID]string)}
 	require.NoError(t, errors.Join(os.Mkdir(filepath.Join(d.root, "data"), 0o700), os.Mkdir(filepath.Join(d.root, "log"), 0o700),
 		os.WriteFile(filepath.Join(d.root, "data", "myid"), []byte("1"), 0o600)))
 	d.Configure()
@@ -60,7 +61,8 @@ func (d *Disk) Must(err error) {
 func (d *Disk) Configure(lines ...string) {
 	d.t.Helper()
 	path := filepath.Join(d.root, "zoo.cfg")
-	text := fmt.Sprintf("dataDir=%s/data\ndataLogDir=%[1]s/log\nclientPort=1\n%s\n", d.root, strings.Join(lines, "\n"))
+	host, port, _ := strings.Cut(d.clientAddress, ":")
+	text := fmt.Sprintf("dataDir=%s/data\ndataLogDir=%[1]s/log\nclientPortAddress=%s\nclientPort=%s\n%s\n", d.root, host, port, strings.Join(lines, "\n"))
 	d.Must(os.WriteFile(path, []byte(text), 0o600))
 	cfg, _, err := config.Load(path)
 	d.Must(err)
