@@ -56,7 +56,7 @@ func (r *Report) AddLeftovers(of func(wire.ServerID) peermsg.Leftovers) {
 	for _, m := range r.Members {
 		left := of(m.ID)
 		if left.IsUnretired {
-			r.Warnings = append(r.Warnings, UnretiredOn(m.ID)+", and could serve an old or empty tree after the next boot: "+
+			r.Warnings = append(r.Warnings, UnretiredOn(m.ID)+": if it is installed there, it could serve an old or empty tree after the next boot: "+
 				"run 'troupe takeover --finish' there")
 		}
 		if left.NeedsPackage {

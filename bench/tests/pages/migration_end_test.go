@@ -12,6 +12,7 @@ const (
 	oldConfigDir    = "/etc/zookeeper/conf"
 	troupeStatus    = "troupe status /etc/troupe/zoo.cfg"
 	troupeHealth    = "troupe ensemble health /etc/troupe/zoo.cfg"
+	awaitServing    = "await troupe cli --server 127.0.0.1:2181 ls /\n"
 	rollBackHeading = "## Roll back to Apache ZooKeeper"
 )
 
@@ -155,15 +156,13 @@ END
 cp /etc/systemd/system/zookeeper.service /root
 systemctl daemon-reload; systemctl enable zookeeper; systemctl start zookeeper`
 
-// migrateOffline does steps 1 and 2 with the packages. variations are the commands for a special layout.
-func (m *migration) migrateOffline(variations string) {
-	_, start := cutAfter(m.t, m.offlineStep(2), "troupe start zoo.cfg")
-	stop, start := cutAfter(m.t, start, "disable zookeeper")
-	copyData, start := cutAfter(m.t, start, "sync")
-	m.onAll("await troupe cli --server 127.0.0.1:2181 ls /") // a member that has only just joined has no log yet
-	m.onAll("cp " + oldConfigDir + "/zoo.cfg /root; cd " + oldConfigDir + "\n" + m.offlineStep(1))
+// migrateOffline does steps 1 and 2. flags are added to the command.
+func (m *migration) migrateOffline(flags string) {
+	stop, start := cutAfter(m.t, m.offlineStep(2), "disable zookeeper")
+	m.onAll(awaitServing) // a member that has only just joined has no log yet
+	m.onAll("cp " + oldConfigDir + "/zoo.cfg /root\n" + substitute(m.t, m.offlineStep(1), "--dry-run", "--dry-run "+flags))
 	m.onAll(stop)
-	m.onAll(copyData + variations + start)
+	m.onAll(substitute(m.t, start, " && ", " "+flags+" && "))
 	m.onAll("await " + troupeStatus)
 }
 

@@ -12,8 +12,6 @@ const (
 	troupeCheck   = "troupe check /etc/troupe/zoo.cfg"
 
 	volumeHeading  = "## A dedicated volume"
-	logDirHeading  = "## A separate dataLogDir"
-	filesHeading   = "## JAAS files, keytabs and certificates"
 	moveOutHeading = "## Move out of ZooKeeper's directories"
 )
 
@@ -40,8 +38,17 @@ func (m *migration) changeZooKeeper(commands string) {
 // addJAASFile gives ZooKeeper a file behind the package's link.
 const addJAASFile = "cp /mnt/jaas.conf " + oldConfigDir + "; echo java.security.auth.login.config=" + oldConfigDir + "/jaas.conf >>" + oldConfigDir + "/zoo.cfg\n"
 
+// moveJAASFile does what the manual says after a migration that has not copied the file.
+const moveJAASFile = "install -m 640 -g troupe " + oldConfigDir + "/jaas.conf /etc/troupe/\n" +
+	"sed -i 's|" + oldConfigDir + "/jaas.conf|/etc/troupe/jaas.conf|' /etc/troupe/zoo.cfg\n"
+
 const mountVolume = `mv /var/lib/zookeeper /disk; mkdir /var/lib/zookeeper
 echo '/disk /var/lib/zookeeper none bind' >>/etc/fstab; mount /var/lib/zookeeper
+`
+
+// moveVolume gives that volume another mount point.
+const moveVolume = `umount /var/lib/zookeeper; rmdir /var/lib/zookeeper; mkdir /volume /srv/volume; mv /disk /volume/zookeeper; mv /volume /disk
+sed -i 's|/var/lib/zookeeper|/srv/volume|' /etc/fstab; systemctl daemon-reload; mount /srv/volume; ln -s /srv/volume/zookeeper /var/lib/zookeeper
 `
 
 // migrateInZooKeepersDirectory does the offline migration as the manual of 0.11.0 prints it.
@@ -59,7 +66,7 @@ func (m *migration) finishAll() {
 // survivePackage updates, removes and purges ZooKeeper's package, and reboots all machines after each, under a writer.
 func (m *migration) survivePackage() {
 	m.onAll(says + "await lacks Warning " + troupeStatus + "\nlacks package " + troupeCheck + "\nsays 'This machine is finished' " + dryRun +
-		"\ntest -f /var/lib/troupe/myid -a ! -L /var/lib/troupe/myid -a -d /var/lib/troupe/troupe")
+		"\ncd $(sed -n 's/^dataDir=//p' /etc/troupe/zoo.cfg); test -f myid -a ! -L myid -a -d troupe")
 	m.create("zk1", "/after")
 	if m.clients == nil {
 		m.startWriter()
@@ -103,8 +110,12 @@ func TestMigrations_OfflineWithAVolumeAndALogDirSurvivesThePackage(t *testing.T)
 	m := newStockMigration(t)
 	m.changeZooKeeper(addJAASFile + mountVolume + `install -d -o zookeeper /txlog/zookeeper/version-2
 mv /var/lib/zookeeper/version-2/log.* /txlog/zookeeper/version-2/ || true # a member that has only just joined has none
-echo dataLogDir=/txlog/zookeeper >>` + oldConfigDir + "/zoo.cfg\n" + commandsOf(t, "migration", volumeHeading))
-	m.migrateOffline(commandsOf(t, "migration", logDirHeading, filesHeading))
+echo dataLogDir=/txlog/zookeeper >>` + oldConfigDir + "/zoo.cfg\n")
+	wantInOrder(t, m.run("zk1", m.offlineStep(1)+"fails "+substitute(t, m.offlineStep(1), "--dry-run", "--data-dir /var/lib/zookeeper/new")),
+		"another mount point", "another mount point")
+	m.changeZooKeeper(moveVolume)
+	_, flags, _ := strings.Cut(commandsOf(t, "migration", volumeHeading), "zoo.cfg ")
+	m.migrateOffline(strings.TrimSpace(flags))
 	m.finishAll()
 	m.survivePackage()
 	m.onAll("test -d /disk/troupe/troupe -a -d /txlog/troupe/troupe")
@@ -116,9 +127,10 @@ func TestMigrations_LiveSurvivesARestoreAndThePackage(t *testing.T) {
 	m.changeZooKeeper(addJAASFile + mountVolume + asFlag) // --prepare leaves the key out, because ZooKeeper ignores it in a zoo.cfg
 	out := m.run("zk1", substitute(t, m.step(prepareStep), "--prepare", "--dry-run --prepare"))
 	wantInOrder(t, out, "A dedicated volume", "the server needs "+oldConfigDir+"/jaas.conf")
-	m.changeZooKeeper(commandsOf(t, "migration", volumeHeading))
+	m.changeZooKeeper(moveVolume)
 	for host := m.next(); host != ""; host = m.next() {
-		m.run(host, m.step(prepareStep)+commandsOf(t, "migration", filesHeading)+substitute(t, m.step(switchStep), dryRun+"\n", ""))
+		m.run(host, substitute(t, m.step(prepareStep), "--prepare", "--data-dir /srv/volume/troupe --prepare")+moveJAASFile+
+			substitute(t, m.step(switchStep), dryRun+"\n", ""))
 	}
 	m.cutOver()
 
@@ -150,18 +162,23 @@ func TestMigrations_MovingOutOfZooKeepersDirectories(t *testing.T) {
 		t.Errorf("the status blames the OOM killer:\n%s", out)
 	}
 
+	// The others are updated too, and one loses the package.
+	m.run("zk2", updatePackage)
+	m.run("zk3", updatePackage+"dpkg -r --force-depends zookeeperd zookeeper")
+	giveBack, _ := cutAfter(t, commandsOf(t, "migration", moveOutHeading), "--no-block troupe")
+	m.onAll(giveBack)
+	m.onAll("await " + troupeStatus)
+
 	m.startWriter()
 	steps := stepsOf(t, "migration", moveOutHeading, 5)
 	for _, host := range m.machines {
-		if host != "zk1" {
-			m.run(host, steps[1])
-		}
-		m.run(host, steps[2]+commandsOf(t, "migration", filesHeading)+steps[4]+"await "+troupeStatus+"\n"+steps[5])
+		m.run(host, steps[1]+steps[2]+moveJAASFile+steps[4]+"await "+troupeStatus+"\n"+steps[5])
 		m.checkClients()
 	}
 	m.run("zk2", "troupe takeover --unfinish; test -d /var/lib/zookeeper/version-2 -a ! -e /etc/systemd/system/zookeeper.service.d\n"+steps[5])
 
 	// A machine is rebuilt from the old image.
+	m.run("zk3", updatePackage)
 	rebuild := stepsOf(t, "migration", "## Rebuild a machine from the old image", 3)
 	m.run("zk3", "await "+troupeHealth+"\n"+m.rollBackStep(1)+"rm -r /var/lib/troupe/*; chown zookeeper /var/lib/zookeeper\n"+
 		"systemctl enable zookeeper; systemctl start zookeeper\n"+rebuild[1]+rebuild[2]+"await "+troupeStatus)

@@ -25,6 +25,7 @@ type oldEnsemble struct {
 	version       string // of the jars; "" for Debian's
 	clientVersion string // of the Java client, if it differs
 	hasObserver   bool
+	isStandalone  bool
 	clientSuffix  string // of each server.N line
 	lines         string // for the zoo.cfg
 	flags         string // for the JVM
@@ -61,10 +62,16 @@ func newMigration(t *testing.T, old oldEnsemble) *migration {
 	if old.hasObserver {
 		hosts = append(hosts, "zk4")
 	}
+	if old.isStandalone {
+		hosts = hosts[:1]
+	}
 	var members, names []string
 	for i, host := range hosts {
 		members = append(members, fmt.Sprintf("server.%d=%s:2888:3888%s%s", i+1, host, map[string]string{"zk4": ":observer"}[host], old.clientSuffix))
 		names = append(names, fmt.Sprintf("DNS:%s,IP:%s", host, lan.IP(i+1)))
+	}
+	if old.isStandalone {
+		members = nil
 	}
 	m.onHost(makeCredentials, strings.Join(names, ","))
 	m.onHost("apt-get download -qq zookeeper zookeeperd")
@@ -93,9 +100,12 @@ END
 dpkg -i --force-depends --force-confold /mnt/zookeeperd_*.deb
 systemctl start zookeeper`, java, i+1, "'"+strings.Join(append(members, strings.Fields(old.lines)...), "' '")+"'", old.ownsConfigDir, lightJVM, old.flags, classPath))
 	}
-	if old.hasNoClients {
+	switch {
+	case old.isStandalone:
+		m.run("zk1", awaitServing)
+	case old.hasNoClients:
 		m.awaitSafe("zk1")
-	} else {
+	default:
 		m.startClients()
 	}
 	return m

@@ -25,6 +25,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/migration/inplace"
 	"troupe/cmd/troupe/server/goruntime"
 	"troupe/cmd/troupe/server/serverlog"
 )
@@ -83,6 +84,10 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 
 // loadAndServe reads the configuration, and runs the server.
 func (p *Process) loadAndServe(ctx context.Context, errs io.Writer, restore func()) error {
+	// This comes first, because a member without its volume would only report that myid is missing.
+	if err := inplace.CheckStart(ctx, p.ConfigPath); err != nil && !errors.Is(err, inplace.ErrUnverified) {
+		return err
+	}
 	cfg, warnings, err := p.LoadConfig()
 	if p.NotifyFD == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
 		serverlog.PrintWarnings(errs, warnings) // otherwise the warnings reach the terminal through the log

@@ -27,8 +27,9 @@ import (
 	"troupe/wire/ctxtime"
 )
 
-const takeoverLong = `Take over from a running Apache ZooKeeper ensemble, with its data, sessions and
-zxids. No acknowledged write is lost. See 'troupe help live-migration'.
+const takeoverLong = `Take over from an Apache ZooKeeper ensemble, with its data, sessions and zxids.
+No acknowledged write is lost. See 'troupe help live-migration' for a running
+ensemble, and 'troupe help migration' for a stopped one.
 
 The recommended way keeps the machines and the clients' addresses. On each
 machine, --prepare derives Troupe's zoo.cfg from the running ZooKeeper, moves
@@ -37,7 +38,15 @@ It restarts nothing, and --undo reverts it. At every stage, --dry-run says which
 machines are done, and what to do next. When all are done, run --cutover on one.
 
 The argument is Troupe's zoo.cfg, by default /etc/troupe/zoo.cfg. If that file
-exists, --prepare keeps its dataDir, dataLogDir and quorumSecretFile.
+exists, --prepare and --offline keep its dataDir, dataLogDir and quorumSecretFile.
+--data-dir and --data-log-dir name other directories, as on a dedicated volume.
+
+--offline prepares a machine whose ZooKeeper is stopped. It derives Troupe's
+zoo.cfg, copies the data, and records where the original is. It starts nothing,
+and --undo reverts it. If ZooKeeper writes again, Troupe's service does not start
+until you repeat --offline, which keeps Troupe's former data aside. After a copy
+by hand, --replaced makes only the record. The package's unit runs --check-start
+as root, because the server's user cannot read ZooKeeper's files.
 
 Servers that you have configured yourself, with follow=, have two other ways:
 
@@ -69,6 +78,7 @@ nothing, and is safe to repeat. --unfinish reverses it, and starts nothing.`
 const takeoverExample = `  troupe takeover --prepare /etc/zookeeper/conf/zoo.cfg
   troupe takeover --dry-run
   troupe takeover --cutover
+  troupe takeover --offline /etc/zookeeper/conf/zoo.cfg
   troupe takeover --finish
   troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
   troupe takeover zoo.cfg --reconfigure
@@ -85,6 +95,11 @@ type takeoverOptions struct {
 	result      bool
 	dryRun      bool
 	prepare     string // ZooKeeper's zoo.cfg
+	offline     string // likewise
+	replaced    string // likewise
+	dataDir     string
+	dataLogDir  string
+	checkStart  bool
 	quorumPort  int
 	undo        bool
 	cutover     bool
@@ -99,7 +114,8 @@ func (o takeoverOptions) hasMethod() bool { return o.cutover || o.reconfigure ||
 // validate returns a usage error unless the flags ask for one thing.
 func (o takeoverOptions) validate() error {
 	actions := 0
-	for _, isSet := range []bool{o.prepare != "", o.undo, o.cutover, len(o.closed) > 0, o.reconfigure, o.finish, o.unfinish} {
+	for _, isSet := range []bool{o.prepare != "", o.offline != "" || o.undo, o.replaced != "", o.checkStart,
+		o.cutover, len(o.closed) > 0, o.reconfigure, o.finish, o.unfinish} {
 		if isSet {
 			actions++
 		}
@@ -108,12 +124,14 @@ func (o takeoverOptions) validate() error {
 	case o.result && (actions > 0 || o.dryRun):
 		return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
 	case actions > 1, actions == 0 && !o.result && !o.dryRun:
-		return output.Usagef("a takeover needs exactly one of --prepare, --undo, --cutover, --closed, --reconfigure, --finish and --unfinish: " +
-			"begin with --prepare and the path of ZooKeeper's zoo.cfg, or ask --dry-run for the next step")
+		return output.Usagef("a takeover needs exactly one of --prepare, --offline, --replaced, --undo, --cutover, --closed, --reconfigure, " +
+			"--finish and --unfinish: begin with --prepare and the path of ZooKeeper's zoo.cfg, or ask --dry-run for the next step")
 	case o.undo && o.dryRun:
 		return output.Usagef("--undo has no dry run")
 	case o.unfinish && o.dryRun:
 		return output.Usagef("--unfinish has no dry run")
+	case o.dataDir+o.dataLogDir != "" && o.prepare+o.offline == "":
+		return output.Usagef("--data-dir and --data-log-dir apply only to --prepare and --offline")
 	case o.quorumPort != 0 && o.prepare == "":
 		return output.Usagef("--quorum-port applies only to --prepare")
 	case o.quorumPort < 0 || o.quorumPort > 65535:
@@ -140,7 +158,7 @@ func newTakeover() *cobra.Command {
 	var result takeoverResult
 	cmd := &cobra.Command{
 		Use:     "takeover",
-		Short:   "Take over from a running Apache ZooKeeper ensemble",
+		Short:   "Take over from a running or stopped Apache ZooKeeper ensemble",
 		Long:    takeoverLong,
 		Example: takeoverExample,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -149,6 +167,12 @@ func newTakeover() *cobra.Command {
 			}
 			if c.Path == "" && !config.IsSetInEnvironment("follow") { // otherwise a server without a zoo.cfg follows nothing
 				c.Path = inplace.PackageConfig
+			}
+			switch {
+			case o.checkStart:
+				return checkStart(cmd, c.Path)
+			case o.replaced != "":
+				return o.runReplaced(cmd, c.Path)
 			}
 			if o.finish || o.unfinish {
 				err = o.runFinish(cmd.Context(), &c, cmd.OutOrStdout())
@@ -164,11 +188,16 @@ func newTakeover() *cobra.Command {
 				return err
 			case o.undo:
 				return inplace.Undo(cmd.Context(), c.Path, cmd.OutOrStdout())
+			case o.offline != "":
+				return o.runOffline(cmd, c.Path)
 			case o.dryRun && !o.hasMethod():
 				if cfg, found := migratedConfig(&c); found {
 					err = reportMigrated(cmd.Context(), cfg, cmd.OutOrStdout())
 					result.TakenOver = err == nil
 					return err
+				}
+				if inplace.HasRecord(c.Path) && !inplace.IsPrepared(c.Path) {
+					return reportCopied(cmd, c.Path)
 				}
 				result.Report, err = reportStage(cmd.Context(), &c, cmd.OutOrStdout())
 				if !errors.Is(err, inplace.ErrNotInPlace) {
@@ -198,8 +227,13 @@ func newTakeover() *cobra.Command {
 	c.Bind(cmd)
 	cmd.Flags().Lookup("config").Usage = "path of Troupe's zoo.cfg (default $TROUPE_CONFIG, or else " + inplace.PackageConfig + ")"
 	cmd.Flags().StringVar(&o.prepare, "prepare", "", "derive both servers' files from the running ZooKeeper that has this `zoo.cfg`")
+	cmd.Flags().StringVar(&o.offline, "offline", "", "copy the settings and data of the stopped ZooKeeper that has this `zoo.cfg`")
+	cmd.Flags().StringVar(&o.replaced, "replaced", "", "record that a copy by hand has replaced the ZooKeeper that has this `zoo.cfg`")
+	cmd.Flags().StringVar(&o.dataDir, "data-dir", "", "with --prepare or --offline: the `directory` for Troupe's data")
+	cmd.Flags().StringVar(&o.dataLogDir, "data-log-dir", "", "with --prepare or --offline: the `directory` for Troupe's transaction log")
+	cmd.Flags().BoolVar(&o.checkStart, "check-start", false, "fail if ZooKeeper has written since --offline; for a unit's ExecStartPre")
 	cmd.Flags().IntVar(&o.quorumPort, "quorum-port", 0, "with --prepare: Troupe's quorum port, the same on all machines (default: the one after ZooKeeper's)")
-	cmd.Flags().BoolVar(&o.undo, "undo", false, "revert --prepare on this machine, after Troupe has stopped")
+	cmd.Flags().BoolVar(&o.undo, "undo", false, "revert --prepare or --offline on this machine, after Troupe has stopped")
 	cmd.Flags().BoolVar(&o.cutover, "cutover", false, "take over, once Troupe serves the clients on all prepared machines")
 	cmd.Flags().BoolVar(&o.finish, "finish", false, "retire ZooKeeper on this machine, after a live or an offline migration")
 	cmd.Flags().BoolVar(&o.unfinish, "unfinish", false, "reverse --finish on this machine, for a rollback")

@@ -37,7 +37,7 @@ func (o takeoverOptions) checkNotReturned(ctx context.Context, c *target.ConfigF
 	switch {
 	case err != nil:
 		return nil // there may be no zoo.cfg yet, and a command that needs one reports the error
-	case o.prepare == "" && !o.undo:
+	case o.prepare == "" && o.offline == "" && !o.undo:
 		return retire.CheckClientPorts(ctx, cfg)
 	case retire.IsFinished(cfg):
 		return fmt.Errorf("nothing has changed: the cutover has happened, and ZooKeeper is retired. 'troupe takeover%s --unfinish' reverses that: "+

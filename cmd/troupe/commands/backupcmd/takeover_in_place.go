@@ -15,7 +15,11 @@ import (
 
 // runPrepare prepares this machine. Only a dry run fails because of the other machines.
 func (o takeoverOptions) runPrepare(ctx context.Context, configPath string, out io.Writer) (*inplace.Report, error) {
-	report, err := inplace.Prepare(ctx, inplace.Options{OldConfig: o.prepare, Config: configPath, QuorumPort: o.quorumPort, DryRun: o.dryRun}, out)
+	options, err := o.forMachine(o.prepare, configPath)
+	if err != nil {
+		return nil, err
+	}
+	report, err := inplace.Prepare(ctx, options, out)
 	if err != nil {
 		return nil, err
 	}

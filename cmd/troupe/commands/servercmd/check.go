@@ -141,6 +141,9 @@ func newCheck() *cobra.Command {
 
 // check runs all checks, and returns the error with which the server would fail to start, or nil.
 func (r *checkReport) check(ctx context.Context, c *target.ConfigFile, full bool) error {
+	if err := r.checkMigration(ctx, c); err != nil {
+		return err
+	}
 	if cfg, err := c.LoadPartial(); err == nil {
 		if lost := onlinerepair.FindLostFiles(ctx, daemon.InUse(cfg)); lost != nil {
 			r.Damage = lost.Status().Text

@@ -1,6 +1,7 @@
 package servercmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/migration/inplace"
 	"troupe/cmd/troupe/migration/retire"
 	"troupe/cmd/troupe/migration/zkpackage"
 	"troupe/cmd/troupe/migration/zkprocess"
@@ -32,9 +34,24 @@ func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) e
 	return err
 }
 
+// checkMigration returns the error with which the record of a migration keeps the server from starting.
+func (r *checkReport) checkMigration(ctx context.Context, c *target.ConfigFile) error {
+	err := inplace.CheckStart(ctx, c.Path)
+	if cfg, invalid := c.LoadPartial(); !inplace.HasRecord(c.Path) && invalid == nil { // without a record, the server starts
+		if err := retire.CheckOneTree(ctx, cfg); errors.Is(err, inplace.ErrDiverged) {
+			output.Warnf(r.errs, "%v", err)
+		}
+	}
+	if errors.Is(err, inplace.ErrUnverified) {
+		output.Warnf(r.errs, "%v", err)
+		return nil
+	}
+	return err
+}
+
 // checkLeftovers reports what ties the server to ZooKeeper's package, or to a running ZooKeeper.
 func (r *checkReport) checkLeftovers(cfg *config.Config) {
-	for _, warning := range zkpackage.Installed().Warnings(cfg) {
+	for _, warning := range append(zkpackage.Installed().Warnings(cfg), inplace.BindMountWarnings(cfg)...) {
 		output.Warnf(r.errs, "%s", warning)
 	}
 	if retire.CheckMayRestore(cfg) != nil {

@@ -115,7 +115,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	case err != nil:
 		return err
 	case !running:
-		return errNotRunning(cfg)
+		return errNotRunning(ctx, cfg)
 	}
 	lost := onlinerepair.FindLostFiles(ctx, cfg)
 	host, port := daemon.ClientAddress(cfg)

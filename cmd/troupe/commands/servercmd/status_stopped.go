@@ -1,6 +1,8 @@
 package servercmd
 
 import (
+	"context"
+	"errors"
 	"os"
 	"strings"
 
@@ -10,13 +12,17 @@ import (
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/cmdutil/target"
+	"troupe/cmd/troupe/migration/inplace"
 )
 
 // errNotRunning says why no server runs. A server that cannot reach its dataDir records nothing there, and leaves the files
 // of an earlier process, so those count last.
-func errNotRunning(cfg *config.Config) error {
+func errNotRunning(ctx context.Context, cfg *config.Config) error {
 	because := func(why string) error {
 		return output.Errorf(output.NotRunning, "no server runs on %s: %s", cfg.DataDir, why)
+	}
+	if err := inplace.CheckStart(ctx, cfg.File); err != nil && !errors.Is(err, inplace.ErrUnverified) {
+		return because(err.Error())
 	}
 	const exited = "the last server process exited with this error: "
 	if service, _ := daemon.PackageService(cfg.File); service.Failure != "" {

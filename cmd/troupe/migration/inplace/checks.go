@@ -14,7 +14,6 @@ import (
 	"syscall"
 
 	"github.com/prometheus/procfs"
-	"golang.org/x/sys/unix"
 
 	"troupe/actors/config"
 	"troupe/actors/data/memory"
@@ -35,7 +34,7 @@ func (p *plan) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	problems := slices.Concat(p.checkSettings(), p.checkDirectories(runs), p.checkAccess(), p.checkPorts(pid))
+	problems := slices.Concat(p.checkSettings(), p.checkDirectories(runs), p.checkVolumes(), p.checkAccess(), p.checkPorts(pid))
 	if !runs {
 		problems = append(problems, p.checkResources()...)
 	}
@@ -100,12 +99,9 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 	case exists(c.StateDir()) || exists(c.LogDir()):
 		problems = append(problems, fmt.Sprintf("a Troupe server has run here before: move %s away", dataDirs(c)))
 	}
-	if err := p.warnOfOtherVolume(); err != nil {
-		p.warnf("cannot tell whether %s is on the volume of ZooKeeper's data: %v", c.DataDir, err)
-	}
 	if logDir := old.value("dataLogDir"); logDir != "" && !zkprocess.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
 		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: "+
-			"for another disk, set dataLogDir in %s to a new directory outside ZooKeeper's, and prepare again", c.DataDir, c.File)
+			"for another disk, repeat the command with --data-log-dir", c.DataDir)
 	}
 	return problems
 }
@@ -121,11 +117,8 @@ func myIDFile(dataDir string) string { return filepath.Join(dataDir, "myid") }
 func (p *plan) checkAccess() (problems []string) {
 	c := p.config
 	checkWritable := func(who, dir string) {
-		for !exists(dir) {
-			dir = filepath.Dir(dir)
-		}
-		if err := unix.Faccessat(unix.AT_FDCWD, dir, unix.W_OK|unix.X_OK, unix.AT_EACCESS); err != nil {
-			problems = append(problems, fmt.Sprintf("%s cannot write to %s: %v", who, dir, err))
+		if err := checkWritable(dir); err != nil {
+			problems = append(problems, who+" "+err.Error())
 		}
 	}
 	checkWritable("this user", c.DataDir)

@@ -15,8 +15,15 @@ import (
 // closedComment begins the lines that are added to ZooKeeper's zoo.cfg.
 const closedComment = "# Troupe has the client, admin and metrics ports. 'troupe takeover --undo' gives them back."
 
-// troupeComment begins Troupe's zoo.cfg.
-const troupeComment = "# Written by 'troupe takeover --prepare'."
+// One of these comments begins Troupe's zoo.cfg.
+const (
+	troupeComment  = "# Written by 'troupe takeover --prepare'."
+	offlineComment = "# Written by 'troupe takeover --offline'."
+)
+
+func isDerived(content string) bool {
+	return strings.HasPrefix(content, troupeComment) || strings.HasPrefix(content, offlineComment)
+}
 
 // A follower dials a new leader five times. At the default of 100 ms apart it can miss the leader, which then waits for
 // initLimit.

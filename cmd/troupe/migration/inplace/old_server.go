@@ -25,6 +25,10 @@ type oldServer struct {
 	settings settings
 	members  []membership.Server // sorted by id
 	id       wire.ServerID
+
+	// These are set only for a stopped server.
+	workingDir   string
+	unknownFlags []string // the keys of the JVM flags whose values the files do not reveal
 }
 
 type settings []config.ApacheSetting
@@ -37,6 +41,16 @@ func (all settings) value(name string) string {
 		}
 	}
 	return ""
+}
+
+// linesOf returns the lines that set some keys.
+func (all settings) linesOf(keys ...string) (lines []string) {
+	for _, key := range keys {
+		if value := all.value(key); value != "" {
+			lines = append(lines, properties.FormatLine(key, value))
+		}
+	}
+	return lines
 }
 
 func (all settings) isOn(name string) bool { return strings.EqualFold(all.value(name), "true") }
@@ -100,7 +114,18 @@ func serverID(key string) (wire.ServerID, bool) {
 	return id, is && err == nil
 }
 
+// readMembers is for a live migration, which needs an ensemble.
 func (o *oldServer) readMembers() error {
+	if err := o.parseMembers(); err != nil {
+		return err
+	}
+	if o.isStandalone() {
+		return fmt.Errorf("%s is for a standalone server, which no server can follow: migrate offline, as 'troupe help migration' says", o.path)
+	}
+	return o.readID()
+}
+
+func (o *oldServer) parseMembers() error {
 	for _, s := range o.settings {
 		if id, is := serverID(s.Name); is && !s.IsFlag {
 			member, err := membership.ParseServer(s.Value)
@@ -112,10 +137,15 @@ func (o *oldServer) readMembers() error {
 		}
 	}
 	slices.SortFunc(o.members, func(a, b membership.Server) int { return cmp.Compare(a.ID, b.ID) })
+	return nil
+}
+
+func (o *oldServer) isStandalone() bool {
 	mayStandAlone := !strings.EqualFold(o.settings.value("standaloneEnabled"), "false")
-	if len(o.members) == 0 || len(o.members) == 1 && mayStandAlone {
-		return fmt.Errorf("%s is for a standalone server, which no server can follow: migrate offline, as 'troupe help migration' says", o.path)
-	}
+	return len(o.members) == 0 || len(o.members) == 1 && mayStandAlone
+}
+
+func (o *oldServer) readID() error {
 	path := filepath.Join(o.settings.value("dataDir"), "myid")
 	content, err := os.ReadFile(path)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/cmdutil/ports"
 	"troupe/cmd/troupe/migration/zkprocess"
+	"troupe/wire"
 	"troupe/wire/properties"
 )
 
@@ -27,11 +28,35 @@ type Options struct {
 	OldConfig  string // ZooKeeper's zoo.cfg
 	Config     string // Troupe's zoo.cfg, which need not exist
 	QuorumPort int    // Troupe's quorum port on the server with the lowest id; 0 selects one
-	DryRun     bool
+	// DataDir and DataLogDir are Troupe's, as absolute paths. "" keeps those in Config.
+	DataDir, DataLogDir string
+	DryRun              bool
 }
+
+// resolve returns the absolute paths of both files, and the record of an earlier preparation from the same ZooKeeper, or nil.
+func (o Options) resolve() (oldPath, path string, earlier *record, err error) {
+	oldPath, oldErr := filepath.Abs(o.OldConfig)
+	path, pathErr := filepath.Abs(o.Config)
+	earlier, err = loadRecord(path)
+	switch err = errors.Join(oldErr, pathErr, err); {
+	case err != nil:
+	case zkprocess.IsSameFile(oldPath, path):
+		err = errors.New("the two servers cannot share a zoo.cfg: give Troupe's another path")
+	case earlier == nil, earlier.OldConfig == oldPath, zkprocess.IsSameFile(earlier.OldConfig, oldPath):
+	case earlier.Offline != nil:
+		err = fmt.Errorf("%s replaces the ZooKeeper of %s: undo that first", path, earlier.OldConfig)
+	default:
+		err = fmt.Errorf("%s was prepared from %s: undo that first. %s", path, earlier.OldConfig, ifGenerated)
+	}
+	return oldPath, path, earlier, err
+}
+
+// secretKeys are kept from Troupe's present zoo.cfg.
+var secretKeys = []string{"quorumSecretFile", "quorumSecret"}
 
 // plan has the files that Prepare would write.
 type plan struct {
+	options    Options
 	record     record
 	isRepeat   bool
 	old        *oldServer
@@ -49,7 +74,7 @@ func (p *plan) warnf(format string, args ...any) {
 
 // newPlan derives the files, and changes nothing.
 func newPlan(ctx context.Context, o Options) (*plan, error) {
-	p := &plan{}
+	p := &plan{options: o}
 	if err := p.read(ctx, o); err != nil {
 		return nil, err
 	}
@@ -98,18 +123,14 @@ func (p *plan) deriveLines(ctx context.Context) ([]string, error) {
 
 // read reads the earlier record, the old server, and Troupe's present zoo.cfg.
 func (p *plan) read(ctx context.Context, o Options) error {
-	oldPath, oldErr := filepath.Abs(o.OldConfig)
-	path, pathErr := filepath.Abs(o.Config)
-	earlier, err := loadRecord(path)
-	switch err := errors.Join(oldErr, pathErr, err); {
+	oldPath, path, earlier, err := o.resolve()
+	switch {
 	case err != nil:
 		return err
-	case zkprocess.IsSameFile(oldPath, path):
-		return errors.New("the two servers cannot share a zoo.cfg: give Troupe's another path")
 	case earlier == nil:
 		p.record.OldConfig = oldPath
-	case !zkprocess.IsSameFile(earlier.OldConfig, oldPath):
-		return fmt.Errorf("%s was prepared from %s: undo that first. %s", path, earlier.OldConfig, ifGenerated)
+	case earlier.Offline != nil:
+		return fmt.Errorf("%s was prepared for an offline migration: first run '%s'", path, earlier.undoCommand(path))
 	default:
 		if err := earlier.checkNoCutover(ctx, earlier.loadConfig(path), io.Discard); err != nil { // before any advice to start ZooKeeper
 			return err
@@ -121,31 +142,47 @@ func (p *plan) read(ctx context.Context, o Options) error {
 		return err
 	}
 	p.record.OldUnit = p.old.process.Unit()
+	return p.openTroupeFile(path)
+}
+
+func (p *plan) openTroupeFile(path string) (err error) {
 	if p.file, err = openFile(path, p.isRepeat); err != nil {
 		return err
 	}
-	if p.isRepeat && strings.HasPrefix(p.file.original, troupeComment) { // the earlier Prepare has created it
+	if p.isRepeat && isDerived(p.file.original) { // the earlier Prepare has created it
 		p.file.existed = false
 	}
 	return nil
 }
 
-// troupeLines returns Troupe's zoo.cfg, without the defaults. Of the present file it keeps the directories and the secret.
-func (p *plan) troupeLines(old settings) ([]string, error) {
+// ownSettings returns those of Troupe's zoo.cfg, as it was before the first preparation.
+func (p *plan) ownSettings() (settings, error) {
 	present, parseErr := parseLines(p.file.original)
 	workingDir, err := os.Getwd()
-	if err := errors.Join(parseErr, err); err != nil {
+	return config.ApacheSettings(present, nil, workingDir), errors.Join(parseErr, err)
+}
+
+// troupeLines returns Troupe's zoo.cfg, without the defaults. Of the present file it keeps the directories and the secret.
+func (p *plan) troupeLines(old settings) ([]string, error) {
+	own, err := p.ownSettings()
+	if err != nil {
 		return nil, err
 	}
-	own, r := settings(config.ApacheSettings(present, nil, workingDir)), &p.record
-	r.DataDir = cmp.Or(own.value("dataDir"), filepath.Clean(old.value("dataDir"))+"-troupe")
-	r.DataLogDir = cmp.Or(own.value("dataLogDir"), r.DataDir)
-	lines := []string{troupeComment, properties.FormatLine("dataDir", r.DataDir)}
-	for _, key := range []string{"dataLogDir", "quorumSecretFile", "quorumSecret"} {
-		if value := own.value(key); value != "" {
-			lines = append(lines, properties.FormatLine(key, value))
+	r, o := &p.record, p.options
+	if r.HasNamedDirs { // by the flags of an earlier run
+		o.DataDir = cmp.Or(o.DataDir, r.DataDir)
+		if r.DataLogDir != r.DataDir {
+			o.DataLogDir = cmp.Or(o.DataLogDir, r.DataLogDir)
 		}
 	}
+	r.HasNamedDirs = o.DataDir != "" || o.DataLogDir != ""
+	r.DataDir = cmp.Or(o.DataDir, own.value("dataDir"), filepath.Clean(old.value("dataDir"))+"-troupe")
+	r.DataLogDir = cmp.Or(o.DataLogDir, own.value("dataLogDir"), r.DataDir)
+	lines := []string{troupeComment, properties.FormatLine("dataDir", r.DataDir)}
+	if o.DataLogDir != "" || own.value("dataLogDir") != "" {
+		lines = append(lines, properties.FormatLine("dataLogDir", r.DataLogDir))
+	}
+	lines = append(lines, own.linesOf(secretKeys...)...)
 	ownHost := "127.0.0.1"
 	if old.isOn("sslQuorum") { // the name must be in the old server's certificate
 		if ownHost, err = os.Hostname(); err != nil {
@@ -155,17 +192,17 @@ func (p *plan) troupeLines(old settings) ([]string, error) {
 	carried, ignored := carriedLines(old)
 	p.ignored = ignored
 	lines = slices.Concat(lines, memberLines(p.old.members, r.QuorumOffset, ownHost), carried)
-	hasSecret := own.value("quorumSecretFile") != "" || own.value("quorumSecret") != ""
+	hasSecret := len(own.linesOf(secretKeys...)) > 0
 	if old.isOn("quorum.auth.enableSasl") && !old.isOn("sslQuorum") && !hasSecret {
-		return p.withQuorumSecret(lines)
+		return p.withQuorumSecret(lines, p.load)
 	}
 	return lines, nil
 }
 
 // withQuorumSecret replaces SASL between the servers by a secret that all machines derive from that SASL password.
-func (p *plan) withQuorumSecret(lines []string) ([]string, error) {
+func (p *plan) withQuorumSecret(lines []string, load func([]string) (*config.Config, []string, error)) ([]string, error) {
 	const rounds, length = 100_000, 32
-	c, _, err := p.load(append(lines, "quorumSecret="+strings.Repeat("0", length)))
+	c, _, err := load(append(lines, "quorumSecret="+strings.Repeat("0", length)))
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +225,11 @@ func (p *plan) load(lines []string) (_ *config.Config, warnings []string, err er
 	if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
 		return nil, nil, err
 	}
-	c, found, err := config.Loader{PendingMyID: fmt.Sprint(p.old.id)}.Load(path)
+	var loader config.Loader
+	if p.old.id != wire.Nobody {
+		loader.PendingMyID = fmt.Sprint(p.old.id)
+	}
+	c, found, err := loader.Load(path)
 	if problems, is := errors.AsType[config.Problems](err); is {
 		var reasons []string
 		for _, problem := range problems {
@@ -249,17 +290,22 @@ func (p *plan) freeLoopbackPort(after int) int {
 	return 0
 }
 
-// settleTroupeFile decides on Troupe's zoo.cfg. It keeps one that the operator has edited since an earlier Prepare.
-func (p *plan) settleTroupeFile(derived string) error {
+// chooseTroupeFile decides on Troupe's zoo.cfg. It keeps one that the operator has edited since an earlier preparation.
+func (p *plan) chooseTroupeFile(derived string) (isEdited bool) {
 	f, r := p.file, &p.record
-	if p.isRepeat && strings.HasPrefix(f.current, troupeComment) && digest(f.current) != r.NewFiles[f.path] {
+	if p.isRepeat && isDerived(f.current) && f.current != derived && digest(f.current) != r.NewFiles[f.path] {
 		p.warnf("%s has been edited, and stays as it is: remove it to have it derived again", f.path)
 		f.wanted = f.current
-	} else {
-		f.wanted = derived
-		r.NewFiles = map[string]string{f.path: digest(derived)}
+		return true
 	}
-	c, warnings, err := p.load([]string{f.wanted})
+	f.wanted = derived
+	r.NewFiles = map[string]string{f.path: digest(derived)}
+	return false
+}
+
+func (p *plan) settleTroupeFile(derived string) error {
+	p.chooseTroupeFile(derived)
+	c, warnings, err := p.load([]string{p.file.wanted})
 	p.config = c
 	p.warnings = append(p.warnings, warnings...)
 	return err

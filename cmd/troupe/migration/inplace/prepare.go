@@ -2,7 +2,6 @@ package inplace
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -37,24 +36,26 @@ func Prepare(ctx context.Context, o Options, out io.Writer) (*Report, error) {
 	return p.record.survey(ctx, p.config)
 }
 
-func (p *plan) apply(ctx context.Context, out io.Writer) error {
-	c := p.config
-	data := access{uid: -1, gid: -1, mode: 0o644}
-	if u := serviceuser.Of(c); u != nil {
+// accessOfFiles returns the owners and modes of the files in Troupe's dataDir, and of its zoo.cfg.
+func (p *plan) accessOfFiles() (data, conf access) {
+	data = access{uid: -1, gid: -1, mode: 0o644}
+	if u := serviceuser.Of(p.config); u != nil {
 		data.uid, data.gid = u.IDs()
 	}
-	conf := access{uid: -1, gid: data.gid, mode: 0o644}
+	conf = access{uid: -1, gid: data.gid, mode: 0o644}
 	if redacted(p.file.wanted) != p.file.wanted {
 		conf.mode = 0o640
 	}
+	return data, conf
+}
+
+func (p *plan) apply(ctx context.Context, out io.Writer) error {
+	c := p.config
+	data, conf := p.accessOfFiles()
 	if err := durable.MkdirAll(filepath.Dir(c.File), 0o755); err != nil {
 		return err
 	}
-	text, err := json.MarshalIndent(p.record, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := conf.write(apache.PreparationFile(c.File), string(text)+"\n"); err != nil {
+	if err := p.record.save(c.File, conf); err != nil {
 		return err
 	}
 	for _, dir := range []string{c.DataDir, c.DataLogDir} {
@@ -71,6 +72,9 @@ func (p *plan) apply(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	if err := p.file.replace(conf); err != nil {
+		return err
+	}
+	if err := p.record.awaitVolumesAtBoot(ctx, c.File); err != nil {
 		return err
 	}
 	for _, f := range slices.Backward(p.old.files) {
@@ -102,7 +106,8 @@ func (f *file) replace(a access) error {
 	return a.write(linkTarget(f.path), f.wanted)
 }
 
-func (p *plan) print(out io.Writer) {
+// printFiles shows the changes of the configuration files, and the warnings.
+func (p *plan) printFiles(out io.Writer) {
 	for _, f := range append([]*file{p.file}, p.old.files...) {
 		if f.current == f.wanted {
 			fmt.Fprintf(out, "%s needs no change.\n", f.path)
@@ -129,6 +134,10 @@ func (p *plan) print(out io.Writer) {
 	for _, warning := range p.warnings {
 		fmt.Fprintf(out, "Warning: %s.\n", output.EscapeForTerminal(warning))
 	}
+}
+
+func (p *plan) print(out io.Writer) {
+	p.printFiles(out)
 	var quorumPorts []string
 	for _, s := range p.config.Servers {
 		for _, a := range s.Addresses() {

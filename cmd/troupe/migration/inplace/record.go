@@ -12,13 +12,14 @@ import (
 	"syscall"
 
 	"troupe/actors/ensemble/apache"
+	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/persistence/durable"
 )
 
 // originalSuffix ends the name under which the original of a changed file is kept.
 const originalSuffix = ".before-troupe"
 
-// record has what Prepare has decided, and what it cannot find out again once ZooKeeper has restarted.
+// record has what Prepare or PrepareOffline has decided, and what it cannot find out again later.
 type record struct {
 	apache.Preparation
 	OldConfig      string `json:"zookeeper_config"`
@@ -29,16 +30,51 @@ type record struct {
 	Follow         string `json:"follow"`
 	DataDir        string `json:"data_dir"`
 	DataLogDir     string `json:"data_log_dir"`
+	HasNamedDirs   bool   `json:"has_named_dirs,omitempty"` // the directories come from flags, and not from Troupe's zoo.cfg
 	// AdmitsAnonymous says whether ZooKeeper has admitted a client in spite of requiredAuthKeys; nil if it was not asked.
 	AdmitsAnonymous *bool `json:"admits_anonymous,omitempty"`
 	// OldFiles and NewFiles have the digests of what was written for ZooKeeper and for Troupe, by path.
 	OldFiles map[string]string `json:"zookeeper_files"`
 	NewFiles map[string]string `json:"troupe_files"`
+	// Volumes has the mount points of DataDir and DataLogDir, except for the root.
+	Volumes []string `json:"volumes,omitempty"`
+	Offline *offline `json:"offline,omitempty"` // nil in a live migration
 }
 
-// IsPrepared reports whether Prepare has written a zoo.cfg.
-func IsPrepared(configPath string) bool {
+// offline is the part of the record that only an offline migration has.
+type offline struct {
+	Original
+	IsIncomplete bool `json:"incomplete,omitempty"` // the files are being put in place, or removed
+	IsManual     bool `json:"manual,omitempty"`     // the operator has made the copy, so there is nothing to undo
+}
+
+func (r *record) save(configPath string, a access) error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return a.write(apache.PreparationFile(configPath), string(text)+"\n")
+}
+
+func removeRecord(configPath string) error {
+	if err := os.Remove(apache.PreparationFile(configPath)); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(configPath))
+}
+
+// HasRecord reports whether a zoo.cfg has the record of a live or an offline migration.
+func HasRecord(configPath string) bool {
 	return configPath != "" && exists(apache.PreparationFile(configPath))
+}
+
+// IsPrepared reports whether Prepare has written a zoo.cfg, for a live migration.
+func IsPrepared(configPath string) bool {
+	if !HasRecord(configPath) {
+		return false
+	}
+	r, err := loadRecord(configPath)
+	return !errors.Is(err, errUntrusted) && (r == nil || r.Offline == nil) // the caller's next step reports a damaged record
 }
 
 // CheckNotMistaken returns an error if a zoo.cfg that is not prepared stands for one that is: the operator has given
@@ -58,16 +94,31 @@ func hasClosedPorts(path string) bool {
 	return err == nil && strings.Contains(string(content), closedComment)
 }
 
+var errUntrusted = errors.New("root acts on the paths in it, but the server's user could have written it")
+
 // loadRecord returns nil if there is none.
 func loadRecord(configPath string) (*record, error) {
 	path := apache.PreparationFile(configPath)
-	content, found, err := readIfExists(path)
+	var user *serviceuser.User
+	if service := serviceuser.OfPackage(); service.Owns(path) {
+		user = service
+	}
+	var content string
+	var found bool
+	err := user.Try(func() (err error) {
+		content, found, err = readIfExists(path)
+		return err
+	})
 	if !found {
 		return nil, err
 	}
 	var r record
-	if err := json.Unmarshal([]byte(content), &r); err != nil || r.OldConfig == "" || r.DataDir == "" || r.DataLogDir == "" {
+	err = json.Unmarshal([]byte(content), &r)
+	switch {
+	case err != nil, r.OldConfig == "", r.DataDir == "", r.DataLogDir == "", r.Offline != nil && len(r.Offline.Dirs) == 0:
 		return nil, fmt.Errorf("%s is damaged: remove it, and rename the files *%s to their former names", path, originalSuffix)
+	case user != nil && r.Offline != nil:
+		return nil, fmt.Errorf("%s is not used: %w. Check its content, and make root its owner", path, errUntrusted)
 	}
 	return &r, nil
 }
@@ -122,6 +173,11 @@ type file struct {
 
 // openFile reads a file and its original. wasWritten says that an earlier Prepare has it in its record.
 func openFile(path string, wasWritten bool) (f *file, err error) {
+	for _, name := range []string{path, path + originalSuffix} {
+		if _, err := os.Readlink(name); err == nil && serviceuser.OfPackage().Owns(name) {
+			return nil, fmt.Errorf("%s is a link of the server's user, which root does not follow: check it, and make root its owner with 'chown -h'", name)
+		}
+	}
 	f = &file{path: path}
 	if f.current, f.existed, err = readIfExists(path); f.existed {
 		f.access, err = accessOf(path)

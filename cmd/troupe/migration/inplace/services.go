@@ -23,6 +23,21 @@ func isService(configPath string) bool {
 	return zkprocess.IsSameFile(configPath, PackageConfig) && exists("/run/systemd/system") && exists("/usr/lib/systemd/system/troupe.service")
 }
 
+func systemctl(ctx context.Context, args ...string) error {
+	if text, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, text)
+	}
+	return nil
+}
+
+// cancelRestarts stops the package's service, whose server does not run. After a refused start, systemd keeps trying.
+func cancelRestarts(ctx context.Context, configPath string) error {
+	if !isService(configPath) {
+		return nil
+	}
+	return systemctl(ctx, "stop", "troupe.service")
+}
+
 // setStartAtBoot enables or disables the package's unit, so that a reboot gives the client ports to the server whose file has them.
 func setStartAtBoot(ctx context.Context, configPath string, starts bool, out io.Writer) error {
 	verb, effect := "disable", "no longer starts"
@@ -33,8 +48,8 @@ func setStartAtBoot(ctx context.Context, configPath string, starts bool, out io.
 		fmt.Fprintf(out, "Make sure that Troupe %s at boot.\n", effect)
 		return nil
 	}
-	if text, err := exec.CommandContext(ctx, "systemctl", verb, "troupe.service").CombinedOutput(); err != nil {
-		return fmt.Errorf("systemctl %s troupe: %w: %s", verb, err, text)
+	if err := systemctl(ctx, verb, "troupe.service"); err != nil {
+		return err
 	}
 	syscall.Sync() // systemctl does not make its link durable
 	fmt.Fprintf(out, "Troupe %s at boot.\n", effect)
@@ -89,6 +104,9 @@ func (r *record) commands(configPath string) commands {
 		restartOld:  "restart ZooKeeper",
 		retireOld:   takeover + " --finish",
 		cutover:     takeover + " --cutover",
+	}
+	if r.Offline != nil {
+		c.prepare = takeover + " --offline " + shellword.Quote(r.OldConfig)
 	}
 	if r.QuorumPortFlag != 0 {
 		c.prepare += fmt.Sprint(" --quorum-port ", r.QuorumPortFlag)

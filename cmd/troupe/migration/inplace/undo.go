@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -24,7 +23,7 @@ import (
 var errAfterCutover = errors.New("the cutover has happened")
 
 // Undo restores the files that Prepare has changed, and removes Troupe's copy of the data. Troupe must be stopped, which
-// also keeps the other machines from cutting over.
+// also keeps the other machines from cutting over. After an offline migration, Troupe's data are kept aside.
 func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	r, err := loadRecord(configPath)
 	if err != nil {
@@ -35,7 +34,10 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 			return fmt.Errorf("nothing has changed: %w", err)
 		}
 		fmt.Fprintf(out, "Nothing to undo: %s is not prepared.\n", configPath)
-		return nil
+		return removeAbandonedCopy(configPath)
+	}
+	if r.Offline != nil {
+		return r.undoOffline(ctx, r.presentDirs(configPath), out)
 	}
 	c := r.loadConfig(configPath)
 	next := r.commands(configPath)
@@ -92,10 +94,10 @@ func (r *record) undo(ctx context.Context, c *config.Config, out io.Writer) erro
 	if err := restoreFiles(r.NewFiles, out); err != nil {
 		return err
 	}
-	if err := os.Remove(apache.PreparationFile(c.File)); err != nil {
+	if err := new(record).awaitVolumesAtBoot(ctx, c.File); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(c.File))
+	return removeRecord(c.File)
 }
 
 func restoreFiles(written map[string]string, out io.Writer) error {
@@ -116,7 +118,7 @@ func restoreFile(path, writtenDigest string, out io.Writer) error {
 		return err
 	case !isKept && strings.Contains(current, closedComment):
 		return fmt.Errorf("%s%s is missing: restore it, or give %[1]s its former content", path, originalSuffix)
-	case !isKept && !strings.HasPrefix(current, troupeComment):
+	case !isKept && !isDerived(current):
 		return nil // it was never changed, or has been restored
 	}
 	if found && current != original && digest(current) != writtenDigest {

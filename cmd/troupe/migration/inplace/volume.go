@@ -18,9 +18,9 @@ func (p *plan) warnOfOtherVolume() error {
 	}
 	old := filepath.Join(p.old.settings.value("dataDir"), "version-2") // it may be a link or a mount point itself
 	if volume := volumeLeft(mounts, realPath(old), realPath(p.config.DataDir)); volume != "" {
-		remedy := fmt.Sprintf("set dataDir in %s to a new directory there, outside ZooKeeper's, and prepare again", p.config.File)
+		remedy := "repeat the command with --data-dir and a new directory there"
 		if tree, found := zkpackage.Installed().Controlling(volume); found {
-			remedy = fmt.Sprintf("mount it elsewhere, because a purge of the package %s deletes everything in %s: "+
+			remedy = fmt.Sprintf("give it another mount point, because a purge of the package %s deletes everything in %s: "+
 				"see A dedicated volume in 'troupe help migration'", tree.Package, tree.Path)
 		}
 		p.warnf("ZooKeeper's data are on the volume at %s, but Troupe's dataDir, %s, is not: to keep the data on that volume, %s", volume, p.config.DataDir, remedy)

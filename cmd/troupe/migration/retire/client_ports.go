@@ -84,11 +84,21 @@ func (p clientPort) localAddress() string {
 // CheckClientPorts returns an error if ZooKeeper has a client port of a server that has taken over. A command that asked at
 // that port would take ZooKeeper's answer for Troupe's.
 func CheckClientPorts(ctx context.Context, c *config.Config) error {
-	if !HasTakenOver(c) {
+	prepared, _ := inplace.PredecessorOf(c.File) // the commands that need the record report its damage
+	hasTakenOver := HasTakenOver(c)
+	if !hasTakenOver && prepared.Original == nil {
 		return nil
 	}
 	pid, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir)
 	if _, port := daemon.ClientAddress(c); runs && ports.IsListening(pid, port) {
+		return nil
+	}
+	if !runs && err == nil { // the advice to retire ZooKeeper would lose its writes
+		if err := CheckOneTree(ctx, c); errors.Is(err, inplace.ErrDiverged) {
+			return err
+		}
+	}
+	if !hasTakenOver {
 		return nil
 	}
 	return checkClientPorts(ctx, c, runs || err != nil)
@@ -107,17 +117,24 @@ func checkClientPorts(ctx context.Context, c *config.Config, troupeMayListen boo
 		}
 		holder := ports.FindListener(p.Port)
 		if answer == servingZooKeeper || holder.IsZooKeeper || answer == notServing && holder.PID == 0 && !troupeMayListen {
-			return errPortTaken(c, p.Port)
+			return errPortTaken(ctx, c, p.Port)
 		}
 	}
 	return nil
 }
 
-func errPortTaken(c *config.Config, port int) error {
-	return fmt.Errorf("ZooKeeper has the client port %d of this server, which has taken over from it, "+
+func errPortTaken(ctx context.Context, c *config.Config, port int) error {
+	caution := ""
+	switch err := CheckOneTree(ctx, c); {
+	case errors.Is(err, inplace.ErrDiverged):
+		return err
+	case err != nil:
+		caution = fmt.Sprintf("%v. If it has not: ", err)
+	}
+	return fmt.Errorf("%sZooKeeper has the client port %d of this server, which has taken over from it, "+
 		"so clients get the old tree there: stop ZooKeeper, start Troupe, and run 'troupe takeover%s --finish'. "+
 		"If you have rolled back on purpose, keep Troupe disabled, and to migrate again, see Migrate again in 'troupe help migration'",
-		port, output.ConfigArgument(c.File))
+		caution, port, output.ConfigArgument(c.File))
 }
 
 // identity is what srvr reveals of the server at a client port.

@@ -37,7 +37,7 @@ func Finish(ctx context.Context, o Options, out io.Writer) error {
 		p, err = newPlan(ctx, o.Config)
 	}
 	if err == nil {
-		err = p.checkNoLaterWrites()
+		err = p.checkNoLaterWrites(ctx)
 	}
 	if err == nil && !o.DryRun {
 		err = p.record.save(o.Config.File)
@@ -84,11 +84,14 @@ func (o Options) checkTakenOver(ctx context.Context) error {
 
 // checkNoLaterWrites returns an error if ZooKeeper has served since an offline import, which was then only a rehearsal.
 // In a live migration, ZooKeeper's log always goes on after the copy.
-func (p *plan) checkNoLaterWrites() error {
+func (p *plan) checkNoLaterWrites(ctx context.Context) error {
 	c := p.config
+	if err := CheckOneTree(ctx, c); p.prepared.Original != nil || errors.Is(err, inplace.ErrDiverged) {
+		return err
+	}
 	migration, stateErr := metadata.LoadMigrationState(c.DataDir, nil)
 	own, err := persistence.InspectDataDirs(c.DataDir, c.DataLogDir, persistence.Options{})
-	isLive := p.prepared.Config != "" || p.record.Follow != "" || len(c.Follow) > 0 || migration.CutoverZxid != 0
+	isLive := p.prepared.IsLive() || p.record.Follow != "" || len(c.Follow) > 0 || migration.CutoverZxid != 0
 	if err := errors.Join(stateErr, err); err != nil || isLive || own.ImportedZxid == 0 {
 		return err
 	}
@@ -171,6 +174,8 @@ func (p *plan) printOutcome(ctx context.Context, out io.Writer) {
 	switch {
 	case len(p.dirs) == 0:
 		fmt.Fprintln(out, "No data of ZooKeeper were found on this machine. Retire it by hand where it has run: see Finish the migration in 'troupe help migration'.")
+	case len(foreignDirs(p.config, p.dirs)) == 0 && hasOnlyACopy(p.config, p.prepared):
+		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, %s.\n", nameOriginal(p.config))
 	case len(p.units) == 0:
 		fmt.Fprintln(out, "No unmasked systemd unit of ZooKeeper was found: remove ZooKeeper from whatever else starts it.")
 	}
@@ -192,7 +197,7 @@ func printDependencies(c *config.Config, out io.Writer) {
 // PrintState says what is left to do on a machine whose server has taken over, and reports whether Finish is complete there.
 func PrintState(ctx context.Context, c *config.Config, out io.Writer) (isComplete bool) {
 	printDependencies(c, out)
-	if !IsFinished(c) {
+	if prepared, _ := inplace.PredecessorOf(c.File); !IsFinished(c) && prepared.Original == nil { // a recorded original may be gone
 		return false
 	}
 	if warning := Unretired(ctx, c); warning != "" {

@@ -2,7 +2,9 @@ package retire
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -79,8 +81,11 @@ func Unretired(ctx context.Context, c *config.Config) string {
 
 // CompleteReport adds to the local server's health report what only root can see in ZooKeeper's directories.
 func CompleteReport(ctx context.Context, c *config.Config, r *health.Report) {
+	if err := CheckOneTree(ctx, c); errors.Is(err, inplace.ErrDiverged) {
+		r.Warnings = append(r.Warnings, err.Error())
+	}
 	isKnown := slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.HasPrefix(w, unretiredSubject(c)) })
-	if isKnown || os.Geteuid() != 0 || r.LeaderID == wire.Nobody || !IsFinished(c) {
+	if isKnown || os.Geteuid() != 0 || r.LeaderID == wire.Nobody || !IsFinished(c) && !inplace.HasRecord(c.File) {
 		return
 	}
 	if warning := Unretired(ctx, c); warning != "" {
@@ -95,13 +100,21 @@ func unretiredSubject(c *config.Config) string {
 	return health.UnretiredOn(c.MyID)
 }
 
-func describeUnretired(c *config.Config, causes []string) string {
-	return fmt.Sprintf("%s, and could serve an old or empty tree after the next boot (%s): run 'troupe takeover%s --finish' there, "+
-		"and remove ZooKeeper from any configuration management", unretiredSubject(c), strings.Join(causes, "; "), output.ConfigArgument(c.File))
+func describeUnretired(c *config.Config, causes []leftover) string {
+	var texts []string
+	risk := ": if it is installed there, it could"
+	for _, cause := range causes {
+		texts = append(texts, cause.text)
+		if cause.isUnit {
+			risk = ", and could"
+		}
+	}
+	return fmt.Sprintf("%s%s serve an old or empty tree after the next boot (%s): run 'troupe takeover%s --finish' there, "+
+		"and remove ZooKeeper from any configuration management", unretiredSubject(c), risk, strings.Join(texts, "; "), output.ConfigArgument(c.File))
 }
 
 func hasRecordOfMigration(c *config.Config) bool {
-	return IsFinished(c) || c.File != "" && inplace.IsPrepared(c.File) || slices.ContainsFunc(ownDirs(c), importer.HasRecord)
+	return IsFinished(c) || inplace.HasRecord(c.File) || slices.ContainsFunc(ownDirs(c), importer.HasRecord)
 }
 
 // hasTransactionLog tells ZooKeeper's own files from an export or a downloaded snapshot, which no ZooKeeper has used.
@@ -110,40 +123,41 @@ func hasTransactionLog(dir string) bool {
 	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), "log.") })
 }
 
+// leftover is something that Finish would have to change.
+type leftover struct {
+	text   string
+	isUnit bool // so ZooKeeper is known to be installed
+}
+
 // findUnretired returns what Finish would have to change. troupe is the server's process. isMigrated is asked only on a
 // machine without a record of the migration, such as one that was rebuilt from an image with ZooKeeper.
-func findUnretired(c *config.Config, troupe int, isMigrated func() bool) (causes []string) {
+func findUnretired(c *config.Config, troupe int, isMigrated func() bool) (causes []leftover) {
 	r, _ := loadRecord(c.File)                   // Finish reports a damaged record
 	prepared, _ := inplace.PredecessorOf(c.File) // likewise
-	units := slices.Clone(r.Units)
-	if prepared.Unit != "" {
-		units = append(units, prepared.Unit+".service")
-	}
-	dirs := r.Dirs
-	if in, err := readInstallation(prepared.Config, ""); err == nil {
-		dirs = withDirs(dirs, in.absoluteDirs()...)
+	units := slices.DeleteFunc(readUnitFiles(recordedUnits(r, prepared)), func(u unit) bool { return u.holds(troupe) })
+	found := findReplaced(c, r, prepared, units)
+	if len(found.units) > 0 && !hasRecordOfMigration(c) && !isMigrated() {
+		found = replaced{}
 	}
 	for _, dir := range ownDirs(c) {
 		wasRetired := exists(filepath.Join(dir, versionDir+asideSuffix))
-		if wasRetired || importer.HasRecord(dir) && hasTransactionLog(dir) && !imageconfig.InImage() { // the image has replaced ZooKeeper's
-			dirs = withDirs(dirs, dir)
+		wasImported := importer.HasRecord(dir) && hasTransactionLog(dir) && !imageconfig.InImage() // the image has replaced ZooKeeper's
+		if (wasRetired || wasImported) && !hasOnlyACopy(c, prepared) {
+			found.dirs = withDirs(found.dirs, dir)
 		}
 	}
-	if !slices.Contains(units, packagedUnit) && canStart(packagedUnit) && startsPackagedConfig(packagedUnit) {
-		in, err := readInstallation(packagedConfig, "")
-		if err == nil && in.competesWith(c) && (hasRecordOfMigration(c) || isMigrated()) {
-			units = append(units, packagedUnit)
+	for _, u := range found.units {
+		if canStart(u.name()) {
+			causes = append(causes, leftover{text: u.name() + " is not masked", isUnit: true})
 		}
 	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(units))) {
-		if canStart(name) && !(unit{"Id": resolveAlias(adminUnitDir, name)}).holds(troupe) {
-			causes = append(causes, name+" is not masked")
-		}
-	}
-	for _, dir := range dirs {
+	for _, dir := range found.dirs {
 		path := filepath.Join(dir, versionDir)
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			causes = append(causes, path+" is a directory")
+		switch info, err := os.Stat(path); {
+		case err == nil && info.IsDir():
+			causes = append(causes, leftover{text: path + " is a directory"})
+		case errors.Is(err, fs.ErrPermission) && prepared.Original != nil && !hasDir(r.Dirs, dir):
+			causes = append(causes, leftover{text: path + " has not been disabled"})
 		}
 	}
 	return causes

@@ -20,7 +20,7 @@ import (
 // plan has what Finish will do.
 type plan struct {
 	config    *config.Config
-	prepared  inplace.Predecessor // zero unless the migration was live, on the same machines
+	prepared  inplace.Predecessor // zero without a record of the migration
 	record    record
 	units     []unit
 	dirs      []string           // all that get disabled
@@ -36,11 +36,7 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 	if p.prepared, err = inplace.PredecessorOf(c.File); err != nil {
 		return nil, err
 	}
-	known := slices.Clone(p.record.Units)
-	if p.prepared.Unit != "" {
-		known = append(known, p.prepared.Unit+".service")
-	}
-	units, err := listUnits(ctx, known)
+	units, err := listUnits(ctx, recordedUnits(p.record, p.prepared))
 	if err != nil {
 		return nil, err
 	}
@@ -54,12 +50,13 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 	if err := p.addRunning(running, units); err != nil {
 		return nil, err
 	}
-	for _, u := range units {
-		if !slices.ContainsFunc(running, func(s zkprocess.Server) bool { return u.holds(s.PID) }) {
-			p.addStopped(u, slices.Contains(known, u.name()))
-		}
-	}
-	if err := p.addPrepared(ctx); err != nil {
+	stopped := slices.DeleteFunc(slices.Clone(units), func(u unit) bool {
+		return slices.ContainsFunc(running, func(s zkprocess.Server) bool { return u.holds(s.PID) })
+	})
+	found := findReplaced(c, p.record, p.prepared, stopped)
+	p.units = append(p.units, found.units...)
+	p.dirs = withDirs(p.dirs, found.dirs...)
+	if err := errors.Join(p.checkPrepared(ctx), p.checkOriginalIsFound(units)); err != nil {
 		return nil, err
 	}
 	if err := p.checkUnits(units); err != nil {
@@ -73,9 +70,11 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 func (p *plan) addRunning(running []zkprocess.Server, units []unit) error {
 	for _, s := range running {
 		in, _ := readInstallation(s.ConfigPath, s.WorkingDir) // without its settings, only its path can match
-		isRecorded := slices.ContainsFunc(in.dirs, func(dir string) bool { return hasDir(p.record.Dirs, dir) })
+		isRecorded := slices.ContainsFunc(in.dirs, func(dir string) bool {
+			return hasDir(p.record.Dirs, dir) || p.prepared.Original != nil && hasDir(p.prepared.Original.Dirs, dir)
+		})
 		i := slices.IndexFunc(units, func(u unit) bool {
-			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper() != "")
+			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper())
 		})
 		// After a migration with a copy of its data, a unit may keep restarting a ZooKeeper that finds its port taken.
 		awaitsPort := i >= 0 && in.competesWith(p.config) &&
@@ -97,29 +96,13 @@ func (p *plan) addRunning(running []zkprocess.Server, units []unit) error {
 
 const stopByHand = "stop ZooKeeper, make sure that nothing starts it again, and repeat this command"
 
-// addStopped adds a unit that runs no ZooKeeper now, if it is known or would start the one that the server has replaced.
-func (p *plan) addStopped(u unit, isKnown bool) {
-	path := u.zooKeeperConfig()
-	if u.name() == packagedUnit && isMasked(packagedUnit) { // systemd shows no command of a masked unit
-		path = packagedConfig
-	}
-	in, err := readInstallation(path, u["WorkingDirectory"])
-	switch {
-	case err == nil && (in.isReplacedBy(p.config, p.prepared.Config) || in.competesWith(p.config)):
-		p.units = append(p.units, u)
-		p.addDirs(in)
-	case isKnown:
-		p.units = append(p.units, u)
-	}
-}
-
 func (p *plan) addDirs(in installation) {
 	p.dirs = withDirs(p.dirs, in.absoluteDirs()...)
 }
 
-// addPrepared adds the directories of the ZooKeeper that the machine was prepared from.
-func (p *plan) addPrepared(ctx context.Context) error {
-	if p.prepared.Config == "" || len(p.processes) > 0 {
+// checkPrepared returns an error if the ZooKeeper of a live migration is out of reach.
+func (p *plan) checkPrepared(ctx context.Context) error {
+	if !p.prepared.IsLive() || len(p.processes) > 0 {
 		return nil
 	}
 	if old := p.prepared.Preparation; identify(ctx, p.config, old.ClosedAddress(), old.ClosedIsTLS) == servingZooKeeper {
@@ -133,7 +116,6 @@ func (p *plan) addPrepared(ctx context.Context) error {
 	case len(p.dirs) == 0 && slices.ContainsFunc(in.dirs, func(dir string) bool { return !filepath.IsAbs(dir) }):
 		return fmt.Errorf("cannot find ZooKeeper's data, because %s has a relative dataDir or dataLogDir: make it absolute", in.configPath)
 	}
-	p.addDirs(in)
 	return nil
 }
 
@@ -161,7 +143,7 @@ func (p *plan) completeRecord() error {
 			r.Units = append(r.Units, u.name())
 		}
 	}
-	r.Dirs = slices.DeleteFunc(slices.Clone(p.dirs), func(dir string) bool { return hasDir(ownDirs(c), dir) })
+	r.Dirs = foreignDirs(c, p.dirs)
 	if c.File == "" {
 		return nil
 	}

@@ -42,10 +42,62 @@ func resolveAlias(unitDir, name string) string {
 	return name
 }
 
-// startsPackagedConfig reports false if the administrator has replaced a package's unit by one for another server.
-func startsPackagedConfig(name string) bool {
-	text, err := os.ReadFile(filepath.Join(adminUnitDir, name))
-	return err != nil || strings.Contains(string(text), filepath.Dir(packagedConfig))
+// readUnitFiles is listUnits for a user who cannot ask systemd, and is cheap enough to repeat. It returns the named services,
+// those that the administrator has written, and those that are named after ZooKeeper.
+func readUnitFiles(names []string) (all []unit) {
+	if !hasSystemd() {
+		return nil
+	}
+	names = append(slices.Clone(names), packagedUnit)
+	for _, dir := range unitDirs {
+		entries, _ := os.ReadDir(dir) // not all of them exist
+		for _, e := range entries {
+			if unitName.MatchString(e.Name()) && e.Type().IsRegular() && (dir == adminUnitDir || zooKeeperName.MatchString(e.Name())) {
+				names = append(names, e.Name())
+			}
+		}
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		all = append(all, readUnitFile(resolveAlias(adminUnitDir, name)))
+	}
+	return all
+}
+
+func readUnitFile(name string) unit {
+	text := ""
+	if script := filepath.Join("/etc/init.d", strings.TrimSuffix(name, ".service")); exists(script) {
+		text = "ExecStart=" + script
+	}
+	for _, dir := range slices.Backward(unitDirs) {
+		if path := filepath.Join(dir, name); exists(path) {
+			text = readScript(path)
+		}
+	}
+	dropIns, _ := filepath.Glob(filepath.Join(adminUnitDir, name+".d", "*.conf")) // none if the name has a backslash
+	for _, path := range dropIns {
+		text += "\n" + readScript(path)
+	}
+	return parseUnitFile(name, text)
+}
+
+// parseUnitFile returns the properties that say what a service runs.
+func parseUnitFile(name, text string) unit {
+	u := unit{"Id": name}
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
+		key, value, _ := strings.Cut(line, "=")
+		key = strings.TrimSpace(key)
+		value = strings.TrimLeft(strings.TrimSpace(value), "-@+!")
+		if key == "EnvironmentFile" {
+			key += "s"
+		}
+		switch {
+		case key == "WorkingDirectory", value == "":
+			u[key] = value
+		case key == "ExecStart", key == "Environment", key == "EnvironmentFiles":
+			u[key] = strings.TrimSpace(u[key] + " " + value)
+		}
+	}
+	return u
 }
 
 // Puppet and Ansible unmask a service in order to enable it, but leave its drop-ins alone. This one makes systemd skip the

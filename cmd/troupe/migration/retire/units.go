@@ -32,7 +32,7 @@ func isServiceOrTarget(name string) bool {
 // unit has the properties of a systemd service or target, as 'systemctl show' prints them.
 type unit map[string]string
 
-const unitProperties = "Id,Names,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory," +
+const unitProperties = "Id,Names,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,SourcePath," +
 	"RequiredBy,RequisiteOf,BoundBy,ConsistsOf,Requires,Requisite,BindsTo"
 
 func (u unit) name() string { return u["Id"] }
@@ -120,81 +120,6 @@ func (u unit) lists(properties ...string) (all []string) {
 		all = append(all, strings.Fields(u[property])...)
 	}
 	return all
-}
-
-// commandWords returns the words of the unit's ExecStart, with its variables expanded.
-func (u unit) commandWords() []string {
-	return strings.FieldsFunc(os.Expand(u["ExecStart"], u.variable), func(r rune) bool { return strings.ContainsRune(" \t;='\"", r) })
-}
-
-// variable returns the value of one of the unit's environment variables, or "".
-func (u unit) variable(name string) (value string) {
-	assignments := strings.Fields(u["Environment"])
-	for path := range strings.FieldsSeq(u["EnvironmentFiles"]) {
-		if filepath.IsAbs(path) {
-			content, _ := os.ReadFile(path) // the file may be optional
-			assignments = append(assignments, strings.Split(string(content), "\n")...)
-		}
-	}
-	for _, assignment := range assignments {
-		if text, is := strings.CutPrefix(strings.Trim(assignment, " \t\r\""), name+"="); is {
-			value = strings.Trim(text, `"'`)
-		}
-	}
-	return value
-}
-
-// launcher matches the word of a command that starts ZooKeeper: its main class, or the script of Apache's archive, of Kafka's,
-// or of a distribution's package.
-var launcher = regexp.MustCompile(`\.(QuorumPeerMain|ZooKeeperServerMain)$|/(zkServer\.sh|zookeeper-server(-start(\.sh)?)?|init\.d/zookeeper)$`)
-
-// startsZooKeeper returns the word of the unit's command that starts ZooKeeper, or "".
-func (u unit) startsZooKeeper() string {
-	for _, word := range u.commandWords() {
-		target, _ := filepath.EvalSymlinks(word)                             // "" for a class
-		if launcher.MatchString(word) && filepath.Base(target) != "troupe" { // Troupe has a zkServer.sh too
-			return word
-		}
-	}
-	return ""
-}
-
-// packagedConfig is the zoo.cfg of Debian's and Bigtop's ZooKeeper.
-const packagedConfig = "/etc/zookeeper/conf/zoo.cfg"
-
-// zooKeeperConfig returns the zoo.cfg with which the unit would start ZooKeeper, or "".
-func (u unit) zooKeeperConfig() string {
-	script := u.startsZooKeeper()
-	if script == "" {
-		return ""
-	}
-	file, dir := "zoo.cfg", u.variable("ZOOCFGDIR")
-	if name := u.variable("ZOOCFG"); name != "" {
-		file = name
-	}
-	words := u.commandWords()
-	for i, word := range words {
-		switch {
-		case strings.HasSuffix(word, ".cfg"), strings.HasSuffix(word, ".properties") && !strings.Contains(word, "log4j"):
-			file = word
-		case i > 0 && words[i-1] == "--config":
-			dir = word
-		}
-	}
-	beside := filepath.Join(filepath.Dir(script), "../conf", file)
-	switch {
-	case filepath.IsAbs(file):
-		return file
-	case strings.Contains(file, "/"):
-		return filepath.Join("/", u["WorkingDirectory"], file)
-	case dir != "":
-		return filepath.Join(dir, file)
-	case filepath.IsAbs(beside) && exists(beside):
-		return beside
-	case strings.HasPrefix(script, "/etc/"), strings.HasPrefix(script, "/usr/bin/"), strings.HasPrefix(script, "/usr/share/"):
-		return filepath.Join(filepath.Dir(packagedConfig), file)
-	}
-	return ""
 }
 
 // isMasked ignores a mask below /run, which the next boot removes.

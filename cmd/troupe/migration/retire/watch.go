@@ -32,7 +32,7 @@ const (
 // old servers that still answer, which is zero if none does.
 func WatchOldServers(ctx context.Context, c *config.Config, hasOwnLeader func() bool, warn func(health.Reason)) {
 	prepared, _ := inplace.PredecessorOf(c.File) // the server reports a damaged record, and follow= is left to go by
-	if len(c.Follow) == 0 && prepared.Config == "" {
+	if len(c.Follow) == 0 && !prepared.IsLive() {
 		return
 	}
 	for !hasOwnLeader() {
@@ -58,7 +58,7 @@ func WatchOldServers(ctx context.Context, c *config.Config, hasOwnLeader func() 
 
 // findOldServers returns the addresses at which an old server answers.
 func findOldServers(ctx context.Context, c *config.Config, prepared inplace.Predecessor) []string {
-	addresses := oldPeerAddresses(c, prepared.Config != "")
+	addresses := oldPeerAddresses(c, prepared.IsLive())
 	var probing sync.WaitGroup // each probe may time out
 	for i, address := range addresses {
 		probing.Go(func() {
@@ -70,7 +70,7 @@ func findOldServers(ctx context.Context, c *config.Config, prepared inplace.Pred
 	probing.Wait()
 	old := prepared.Preparation
 	isOwn := func(p clientPort) bool { return p.Port == old.ClosedPort }
-	if prepared.Config != "" && !slices.ContainsFunc(clientPortsOf(c), isOwn) {
+	if prepared.IsLive() && !slices.ContainsFunc(clientPortsOf(c), isOwn) {
 		// With TLS, a ZooKeeper that has no quorum, or wants another certificate, does not identify itself.
 		answer := identify(ctx, c, old.ClosedAddress(), old.ClosedIsTLS)
 		if answer == servingZooKeeper || answer == notServing || answer == unknown && old.ClosedIsTLS {

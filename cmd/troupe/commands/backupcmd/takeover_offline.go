@@ -1,0 +1,63 @@
+package backupcmd
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/progress"
+	"troupe/cmd/troupe/migration/inplace"
+	"troupe/cmd/troupe/migration/retire"
+)
+
+// forMachine returns what to prepare.
+func (o takeoverOptions) forMachine(oldConfig, configPath string) (inplace.Options, error) {
+	options := inplace.Options{OldConfig: oldConfig, Config: configPath, QuorumPort: o.quorumPort,
+		DataDir: o.dataDir, DataLogDir: o.dataLogDir, DryRun: o.dryRun}
+	var err error
+	for _, dir := range []*string{&options.DataDir, &options.DataLogDir} {
+		if *dir != "" && err == nil {
+			*dir, err = filepath.Abs(*dir)
+		}
+	}
+	return options, err
+}
+
+func (o takeoverOptions) runOffline(cmd *cobra.Command, configPath string) error {
+	options, optionsErr := o.forMachine(o.offline, configPath)
+	service, err := retire.FindService(cmd.Context(), o.offline)
+	if err := errors.Join(optionsErr, err); err != nil {
+		return fmt.Errorf("nothing has changed: %w", err)
+	}
+	return inplace.PrepareOffline(cmd.Context(), options, service, progress.New(cmd.ErrOrStderr()), cmd.OutOrStdout())
+}
+
+func (o takeoverOptions) runReplaced(cmd *cobra.Command, configPath string) error {
+	service, err := retire.FindService(cmd.Context(), o.replaced)
+	if err != nil {
+		return fmt.Errorf("nothing has changed: %w", err)
+	}
+	return inplace.RecordPredecessor(cmd.Context(), inplace.Options{OldConfig: o.replaced, Config: configPath, DryRun: o.dryRun}, service, cmd.OutOrStdout())
+}
+
+// checkStart fails only with proof, because it decides whether the service starts.
+func checkStart(cmd *cobra.Command, configPath string) error {
+	err := inplace.CheckStartAsRoot(cmd.Context(), configPath)
+	if errors.Is(err, inplace.ErrUnverified) {
+		output.Warnf(cmd.ErrOrStderr(), "%v", err)
+		return nil
+	}
+	return err
+}
+
+// reportCopied is the dry run between --offline and the server's first start.
+func reportCopied(cmd *cobra.Command, configPath string) error {
+	next, err := inplace.OfflineNext(cmd.Context(), configPath)
+	if err == nil {
+		fmt.Fprintln(cmd.OutOrStdout(), "ZooKeeper's data are copied. Next, once ZooKeeper is stopped on all machines:", next)
+	}
+	return err
+}

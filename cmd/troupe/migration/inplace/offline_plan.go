@@ -1,0 +1,385 @@
+package inplace
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/cmd/troupe/cmdutil/daemon"
+	"troupe/cmd/troupe/cmdutil/serviceuser"
+	"troupe/cmd/troupe/migration/zkpackage"
+	"troupe/cmd/troupe/migration/zkprocess"
+	"troupe/persistence/zookeeper"
+	"troupe/wire/properties"
+)
+
+const (
+	jaasKey    = "java.security.auth.login.config"
+	dynamicKey = "dynamicConfigFile"
+	// PackageDataDir is the dataDir in the package's zoo.cfg.
+	PackageDataDir = "/var/lib/troupe"
+)
+
+// offlinePlan has what PrepareOffline would write.
+type offlinePlan struct {
+	plan
+	earlier *record          // nil at the first attempt
+	present *config.Config   // the directories of Troupe's present zoo.cfg
+	copies  map[string]*file // of the JAAS file and the dynamic configuration, by key
+	files   *zookeeper.Files
+	data    []dataFile
+	user    *serviceuser.User // nil if the server runs as this process's user
+	running string            // what shows that ZooKeeper runs; "" if nothing does
+}
+
+// newOfflinePlan derives the files, and changes nothing.
+func newOfflinePlan(o Options, service Service) (*offlinePlan, error) {
+	p := &offlinePlan{copies: map[string]*file{}}
+	if err := p.read(o, service); err != nil {
+		return nil, err
+	}
+	if err := p.derive(o); err != nil {
+		return nil, err
+	}
+	p.user = serviceuser.Of(p.config)
+	p.running = p.old.whyRunning(p.config, p.files)
+	err := readerOf(p.old.settings.dirs()...).Try(func() (err error) {
+		if p.record.Offline.Zxid, err = p.files.EndZxid(); err != nil && p.running == "" { // a log that grows may look damaged
+			return err
+		}
+		p.data, err = listData(p.files, p.old.settings.value("dataDir"), p.config)
+		return err
+	})
+	return p, err
+}
+
+func (p *offlinePlan) read(o Options, service Service) error {
+	oldPath, path, earlier, err := o.resolve()
+	switch {
+	case err != nil:
+		return err
+	case earlier != nil && earlier.Offline == nil:
+		return fmt.Errorf("%s was prepared for a live migration: first run '%s'", path, earlier.undoCommand(path))
+	}
+	p.earlier = earlier
+	if p.old, err = readStoppedServer(oldPath, service); err != nil {
+		return err
+	}
+	err = readerOf(p.old.settings.dirs()...).Try(func() (err error) {
+		p.files, err = p.old.findFiles()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	p.record = record{OldConfig: oldPath, OldUnit: service.Unit, Offline: &offline{Original: p.old.original()}}
+	if p.isRepeat = earlier != nil; p.isRepeat {
+		p.record.NewFiles = maps.Clone(earlier.NewFiles)
+	}
+	return p.openTroupeFile(path)
+}
+
+// derive decides on Troupe's zoo.cfg, and on the files beside it.
+func (p *offlinePlan) derive(o Options) error {
+	own, err := p.ownSettings()
+	if err != nil {
+		return err
+	}
+	p.present = &config.Config{File: p.file.path, DataDir: own.value("dataDir"), DataLogDir: cmp.Or(own.value("dataLogDir"), own.value("dataDir"))}
+	if p.earlier != nil {
+		p.present = p.earlier.presentDirs(p.file.path)
+	}
+	if err := p.chooseDirs(o); err != nil {
+		return err
+	}
+	p.dropIgnoredValues()
+	lines, err := p.offlineLines(own)
+	if err != nil {
+		return err
+	}
+	earlierFiles := p.record.NewFiles
+	if isEdited := p.chooseTroupeFile(strings.Join(lines, "\n") + "\n"); isEdited &&
+		(p.record.DataDir != p.present.DataDir || p.record.DataLogDir != p.present.DataLogDir) {
+		return fmt.Errorf("%s has been edited, and names other directories: change them there", p.file.path)
+	}
+	for path, written := range earlierFiles { // Undo still has to remove a copy that is no longer needed
+		p.record.NewFiles[path] = cmp.Or(p.record.NewFiles[path], written)
+	}
+	for _, f := range p.copies {
+		p.record.NewFiles[f.path] = digest(f.wanted)
+	}
+	c, warnings, err := p.loadDraft(p.file.wanted)
+	p.config = c
+	p.warnings = append(p.warnings, warnings...)
+	return err
+}
+
+// presentDirs returns the directories that an offline migration has given to Troupe, or that the operator has since.
+func (r *record) presentDirs(configPath string) *config.Config {
+	dirs := &config.Config{File: configPath, DataDir: r.DataDir, DataLogDir: r.DataLogDir}
+	if c, err := config.LoadPartial(configPath); err == nil && !r.Offline.IsIncomplete { // otherwise the file may be the former one
+		dirs.DataDir = c.DataDir
+		dirs.DataLogDir = filepath.Clean(cmp.Or(c.DataLogDir, c.DataDir))
+	}
+	return dirs
+}
+
+// chooseDirs takes Troupe's directories from the flags, or else from its present zoo.cfg, unless that is a copy of ZooKeeper's.
+func (p *offlinePlan) chooseDirs(o Options) error {
+	r, old := &p.record, p.old.settings.dirs()
+	unlessOld := func(dir string) string {
+		if dir == "" || slices.ContainsFunc(old, func(other string) bool { return realPath(other) == realPath(dir) }) {
+			return ""
+		}
+		return filepath.Clean(dir)
+	}
+	fallback := old[0] + "-troupe"
+	if zkprocess.IsSameFile(p.file.path, PackageConfig) {
+		fallback = PackageDataDir
+	}
+	r.DataDir = cmp.Or(o.DataDir, unlessOld(p.present.DataDir), fallback)
+	r.DataLogDir = cmp.Or(o.DataLogDir, r.DataDir)
+	if p.present.DataLogDir != p.present.DataDir {
+		r.DataLogDir = cmp.Or(o.DataLogDir, unlessOld(p.present.DataLogDir), r.DataDir)
+	}
+	if p.present.DataDir == "" {
+		p.present.DataDir = r.DataDir
+		p.present.DataLogDir = r.DataLogDir
+	}
+	if unlessOld(p.present.DataDir) == "" && exists(p.present.StateDir()) {
+		return fmt.Errorf("a Troupe server has data in ZooKeeper's directory, %s: see %s. To migrate again instead, move %s to a safe place",
+			shown(p.present.DataDir), zkpackage.Advice, dataDirs(p.present))
+	}
+	for _, dir := range []string{r.DataDir, r.DataLogDir} {
+		if tree, found := zkpackage.Installed().Controlling(dir); found {
+			return fmt.Errorf("a purge of the package %s would delete %s: name a directory outside %s. A volume that is mounted there needs another mount point",
+				tree.Package, shown(dir), tree.Path)
+		}
+		if unlessOld(dir) == "" {
+			return fmt.Errorf("%s is ZooKeeper's directory: name another", shown(dir))
+		}
+	}
+	return nil
+}
+
+// offlineLines returns Troupe's zoo.cfg. Of the present file, own, it keeps the secret.
+func (p *offlinePlan) offlineLines(own settings) ([]string, error) {
+	r, old := &p.record, p.old.settings
+	lines := []string{offlineComment, properties.FormatLine("dataDir", r.DataDir)}
+	if r.DataLogDir != r.DataDir {
+		lines = append(lines, properties.FormatLine("dataLogDir", r.DataLogDir))
+	}
+	lines = append(lines, own.linesOf(secretKeys...)...)
+	jaas := old.value(jaasKey)
+	for _, s := range old { // ZooKeeper ignores this key in a zoo.cfg, but an operator puts it there for Troupe
+		if jaas == "" && s.Name == jaasKey && exists(s.Value) {
+			jaas = s.Value
+		}
+	}
+	dynamic := old.value(dynamicKey)
+	copies := []struct{ key, from, to string }{
+		{key: jaasKey, from: jaas, to: filepath.Join(filepath.Dir(p.file.path), filepath.Base(jaas))},
+		{key: dynamicKey, from: dynamic, to: p.file.path + ".dynamic"},
+	}
+	for _, c := range copies {
+		if c.from == "" {
+			continue
+		}
+		if err := p.addCopy(c.key, c.from, c.to); err != nil {
+			return nil, err
+		}
+		lines = append(lines, properties.FormatLine(c.key, c.to))
+	}
+	if dynamic == "" {
+		for _, s := range p.old.members {
+			key := fmt.Sprint("server.", s.ID)
+			lines = append(lines, properties.FormatLine(key, cmp.Or(old.value(key), s.Line())))
+		}
+	}
+	carried, ignored := carriedLines(slices.DeleteFunc(slices.Clone(old), func(s config.ApacheSetting) bool {
+		isInDynamicFile := s.Name == "version" || strings.HasPrefix(s.Name, "group.") || strings.HasPrefix(s.Name, "weight.")
+		return s.Name == jaasKey && jaas != "" || dynamic != "" && isInDynamicFile || slices.Contains(secretKeys, s.Name) && own.value(s.Name) != ""
+	}))
+	p.ignored = ignored
+	lines = append(lines, carried...)
+	hasSecret := len(own.linesOf(secretKeys...))+len(old.linesOf(secretKeys...)) > 0
+	if old.isOn("quorum.auth.enableSasl") && !old.isOn("sslQuorum") && !hasSecret && !p.old.isStandalone() {
+		return p.withQuorumSecret(lines, func(lines []string) (*config.Config, []string, error) {
+			return p.loadDraft(strings.Join(append(lines, "follow=127.0.0.1:1"), "\n")) // only a follower reads the servers' password
+		})
+	}
+	return lines, nil
+}
+
+// addCopy plans the copy of a configuration file, unless it is in its place already.
+func (p *offlinePlan) addCopy(key, from, to string) error {
+	if filepath.Clean(from) == to {
+		return nil
+	}
+	if to == p.file.path || zkprocess.IsSameFile(from, to) {
+		return fmt.Errorf("cannot copy %s to %s, which is in use: rename one of them", shown(from), shown(to))
+	}
+	written := p.record.NewFiles[to]
+	f, err := openFile(to, written != "")
+	if err != nil {
+		return err
+	}
+	f.existed = f.existed && digest(f.current) != written // an earlier attempt's copy is no original
+	p.copies[key] = f
+	return readerOf(from).Try(func() error {
+		content, err := os.ReadFile(from)
+		f.wanted = string(content)
+		return err
+	})
+}
+
+// loadDraft is load for a zoo.cfg whose directories and copies do not exist yet, or still have an earlier attempt's content.
+func (p *offlinePlan) loadDraft(content string) (_ *config.Config, warnings []string, err error) {
+	dir, err := os.MkdirTemp("", "troupe-takeover-")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	content = properties.Edit(content, func(line properties.Property) ([]string, bool) {
+		path := filepath.Join(dir, line.Key)
+		f := p.copies[line.Key]
+		isCopy := f != nil && line.Value == f.path
+		if isCopy {
+			err = errors.Join(err, os.WriteFile(path, []byte(f.wanted), 0o600))
+		}
+		return []string{properties.FormatLine(line.Key, path)}, isCopy || line.Key == "dataDir" || line.Key == "dataLogDir"
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	c, warnings, err := p.load([]string{content})
+	if err != nil {
+		return nil, nil, err
+	}
+	c.DataDir = p.record.DataDir
+	c.DataLogDir = p.record.DataLogDir
+	c.DynamicFile = ""
+	c.CredentialFiles = slices.DeleteFunc(c.CredentialFiles, func(path string) bool { return filepath.Dir(path) == dir })
+	return c, warnings, nil
+}
+
+// check returns all that would fail after the files are written, and adds warnings to the plan.
+func (p *offlinePlan) check() error {
+	if err := p.checkTroupeIsStopped(); err != nil {
+		return err
+	}
+	if err := p.checkIsWanted(); err != nil {
+		return err
+	}
+	for _, dir := range p.old.settings.dirs() {
+		if path := filepath.Join(dir, retiredDir); exists(path) {
+			return fmt.Errorf("%s is left from an earlier migration, and would make this one look finished: move it to a safe place", shown(path))
+		}
+	}
+	p.checkFlags()
+	problems := slices.Concat(p.checkVolumes(), p.checkSpace(), p.checkOfflineAccess())
+	if len(problems) > 0 {
+		return refusal("this machine is not ready", problems)
+	}
+	if len(p.old.settings.dirs()) > 1 && p.config.DataLogDir == p.config.DataDir {
+		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, repeat the command with --data-log-dir", p.config.DataDir)
+	}
+	p.warnings = append(p.warnings, zkpackage.Installed().Warnings(p.config)...)
+	return nil
+}
+
+func (p *offlinePlan) checkTroupeIsStopped() error {
+	for _, dir := range []string{p.present.DataDir, p.config.DataDir} {
+		switch _, runs, err := daemon.LockHolderIgnoringKilled(dir); {
+		case err != nil:
+			return err
+		case runs && p.earlier == nil:
+			return fmt.Errorf("a Troupe server is running: first run '%s'. If you have already migrated this machine by hand, use --replaced instead",
+				p.record.commands(p.file.path).stopTroupe)
+		case runs:
+			return fmt.Errorf("a Troupe server is running: to migrate again, first run '%s'", p.record.commands(p.file.path).stopTroupe)
+		}
+	}
+	return nil
+}
+
+// checkIsWanted returns an error if the command is repeated by mistake: ZooKeeper has not run, so Troupe has the newer tree.
+func (p *offlinePlan) checkIsWanted() error {
+	if !exists(p.present.StateDir()) || p.running != "" || p.earlier != nil && p.earlier.Offline.IsIncomplete {
+		return nil
+	}
+	copied, err := copiedZxid(p.present)
+	again := "move " + dataDirs(p.present) + " to a safe place"
+	if p.earlier != nil {
+		copied, err = p.earlier.Offline.Zxid, nil
+	}
+	if p.earlier != nil && !p.earlier.Offline.IsManual {
+		again = "run '" + p.earlier.undoCommand(p.file.path) + "', which keeps them"
+	}
+	if last, lastErr := p.files.LastZxid(); err != nil || lastErr != nil || last > copied || copied == 0 {
+		return errors.Join(err, lastErr)
+	}
+	return fmt.Errorf("this machine is already migrated, and ZooKeeper has written nothing since, so Troupe's data are the newer ones. "+
+		"To migrate again all the same, as you must if the other machines do, first %s", again)
+}
+
+// checkFlags warns of the JVM flags that the files do not reveal.
+func (p *offlinePlan) checkFlags() {
+	missing := p.old.unknownFlags
+	if process, runs := p.old.findProcess(); runs {
+		flags, err := process.Flags()
+		if err != nil {
+			p.warnf("%v", err)
+		}
+		for _, s := range config.ApacheSettings(nil, flags, process.WorkingDir) {
+			if s.Support != config.Ignored {
+				missing = append(missing, s.Name)
+			}
+		}
+	}
+	for _, name := range missing {
+		if p.old.settings.value(name) != "" || slices.Contains(locationKeys, name) {
+			continue
+		}
+		effect := "which Troupe would lack"
+		if (config.ApacheSetting{Name: name}).MayRestrictAccess() {
+			effect = "without which Troupe may admit clients that ZooKeeper refuses"
+		}
+		p.warnf("the files do not reveal the value of ZooKeeper's JVM flag %s, %s: add that key to %s before you start Troupe", name, effect, p.file.path)
+	}
+}
+
+// checkOfflineAccess checks that this process can write the configuration, and that the server can read what is not copied.
+func (p *offlinePlan) checkOfflineAccess() (problems []string) {
+	if err := checkWritable(filepath.Dir(p.file.path)); err != nil {
+		problems = append(problems, "this user "+err.Error())
+	}
+	for _, dir := range slices.Compact([]string{p.config.DataDir, p.config.DataLogDir}) {
+		if _, err := needsRoot(p.user, dir); err != nil {
+			problems = append(problems, err.Error())
+		}
+	}
+	if p.user != nil {
+		p.user.WillRead = func(path string) bool { return path == p.file.path || path == myIDFile(p.config.DataDir) }
+		problems = append(problems, p.user.Unreadable(p.config)...)
+	}
+	return problems
+}
+
+// notCopied returns the files that Troupe reads where ZooKeeper did, because something may renew them there.
+func (p *offlinePlan) notCopied() (paths []string) {
+	for _, required := range p.config.RequiredPaths() {
+		isOwn := filepath.Dir(required.Path) == filepath.Dir(p.file.path)
+		if _, err := os.Stat(required.Path); !isOwn && !errors.Is(err, fs.ErrNotExist) && (required.Use == config.ForTLS || required.Use == config.ForSettings) {
+			paths = append(paths, required.Path)
+		}
+	}
+	return paths
+}

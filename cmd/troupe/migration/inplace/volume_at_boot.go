@@ -1,0 +1,177 @@
+package inplace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/actors/sys/proc"
+	"troupe/persistence/durable"
+)
+
+// RequiresMountsFor= would not do: after a mount that has failed or timed out, systemd never tries the service again. With
+// Wants=, the server refuses to start, and each of its restarts asks for the mount again.
+const (
+	volumeDropIn     = "/etc/systemd/system/troupe.service.d/volumes.conf"
+	volumeDropInHead = "# Written by 'troupe takeover'. The service waits for the volumes of its data.\n[Unit]\n"
+	fstabPath        = "/etc/fstab"
+)
+
+// mountPointsOf returns the mount points that have some directories, except for the root.
+func mountPointsOf(dirs ...string) (points []string) {
+	mounts, _ := proc.Mounts("/proc/self") // none without /proc
+	for _, dir := range dirs {
+		if point := mountOf(mounts, realPath(dir)).Point; point != "/" && !slices.Contains(points, point) {
+			points = append(points, point)
+		}
+	}
+	return points
+}
+
+// checkVolumes records the volumes of Troupe's directories. It wants them mounted, because a mount would hide the data later.
+func (p *plan) checkVolumes() (problems []string) {
+	dirs := ownDirs(p.config)
+	p.record.Volumes = mountPointsOf(dirs...)
+	for _, line := range readFstab() {
+		isNeeded := slices.ContainsFunc(dirs, func(dir string) bool { return isBelow(realPath(dir), realPath(line.point)) })
+		if isNeeded && !isMounted(line.point) {
+			problems = append(problems, fmt.Sprintf("%s has a volume at %s, which is not mounted: mount it", fstabPath, shown(line.point)))
+		}
+	}
+	if err := p.warnOfOtherVolume(); err != nil {
+		p.warnf("cannot tell whether %s is on the volume of ZooKeeper's data: %v", p.config.DataDir, err)
+	}
+	return problems
+}
+
+func isBelow(path, dir string) bool { return strings.HasPrefix(path+"/", dir+"/") }
+
+func isMounted(point string) bool { return slices.Contains(mountPointsOf(point), realPath(point)) }
+
+// checkVolumes returns an error if a server would start empty, because its volume is missing. A server whose data have been
+// moved to another disk since is not concerned.
+func (r *record) checkVolumes(configPath string) error {
+	for _, point := range r.Volumes {
+		// systemd shows the service its own directory as a mount point, with or without a volume.
+		if isMounted(point) && (point != PackageDataDir || exists(myIDFile(point))) {
+			continue
+		}
+		c, err := config.LoadPartial(configPath)
+		if err != nil {
+			return nil // the start reports it
+		}
+		for _, dir := range []string{c.StateDir(), c.LogDir()} {
+			parent := filepath.Dir(dir)
+			isRecorded := parent == r.DataDir || parent == r.DataLogDir
+			isOnVolume := isBelow(realPath(parent), point) || isRecorded && !isDir(parent) // a link to the volume dangles
+			if isOnVolume && !exists(dir) && !exists(filepath.Join(parent, versionDir)) {
+				return fmt.Errorf("the volume at %s is not mounted, so the server would start without its data: mount it. "+
+					"If that volume is permanently gone, create %s for the server's user", shown(point), shown(dir))
+			}
+		}
+	}
+	return nil
+}
+
+// awaitVolumesAtBoot orders the package's service after the recorded volumes, or removes that order if there are none.
+// ZooKeeper's volumes only come first, so that CheckStart sees its data: they may be absent.
+func (r *record) awaitVolumesAtBoot(ctx context.Context, configPath string) error {
+	if !isService(configPath) {
+		return nil
+	}
+	var lines string
+	for _, point := range r.Volumes {
+		lines += fmt.Sprintf("Wants=%s\nAfter=%[1]s\n", mountUnit(point))
+	}
+	if r.Offline != nil {
+		for _, point := range mountPointsOf(r.Offline.Dirs...) {
+			if !slices.Contains(r.Volumes, point) {
+				lines += fmt.Sprintf("After=%s\n", mountUnit(point))
+			}
+		}
+	}
+	var err error
+	if lines != "" {
+		if err = durable.MkdirAll(filepath.Dir(volumeDropIn), 0o755); err == nil {
+			err = access{uid: -1, gid: -1, mode: 0o644}.write(volumeDropIn, volumeDropInHead+lines)
+		}
+	} else if err = os.Remove(volumeDropIn); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else {
+		_ = os.Remove(filepath.Dir(volumeDropIn)) // it stays if it has other drop-ins
+	}
+	if err != nil {
+		return err
+	}
+	return systemctl(ctx, "daemon-reload")
+}
+
+// mountUnit returns what 'systemd-escape --path --suffix=mount' does.
+func mountUnit(point string) string {
+	var name strings.Builder
+	for i, b := range []byte(strings.Trim(point, "/")) {
+		isAlphanumeric := b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9'
+		switch {
+		case b == '/':
+			name.WriteByte('-')
+		case isAlphanumeric, b == ':', b == '_', b == '.' && i > 0:
+			name.WriteByte(b)
+		default:
+			fmt.Fprintf(&name, `\x%02x`, b)
+		}
+	}
+	return name.String() + ".mount"
+}
+
+type fstabLine struct {
+	source, point string
+	options       []string
+}
+
+func readFstab() []fstabLine {
+	text, _ := os.ReadFile(fstabPath) // a machine need not have one
+	return parseFstab(string(text))
+}
+
+// parseFstab leaves out the root, and swap space.
+func parseFstab(text string) (lines []fstabLine) {
+	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace
+	for line := range strings.Lines(text) {
+		fields := append(strings.Fields(line), "", "", "", "")
+		if point := filepath.Clean(unescape(fields[1])); !strings.HasPrefix(fields[0], "#") && filepath.IsAbs(point) && point != "/" {
+			lines = append(lines, fstabLine{source: unescape(fields[0]), point: point, options: strings.Split(fields[3], ",")})
+		}
+	}
+	return lines
+}
+
+// BindMountWarnings names each bind mount of a server's directories that lacks its volume's options, as the line in the
+// manual of 0.12.0 does.
+func BindMountWarnings(c *config.Config) []string { return bindMountWarnings(readFstab(), c) }
+
+func bindMountWarnings(fstab []fstabLine, c *config.Config) (warnings []string) {
+	for _, bind := range fstab {
+		if !slices.Contains(bind.options, "bind") || !slices.Contains(ownDirs(c), bind.point) {
+			continue
+		}
+		for _, volume := range fstab {
+			var missing []string
+			for _, option := range []string{"_netdev", "nofail"} {
+				if isBelow(bind.source, volume.point) && slices.Contains(volume.options, option) && !slices.Contains(bind.options, option) {
+					missing = append(missing, option)
+				}
+			}
+			if len(missing) > 0 {
+				warnings = append(warnings, fmt.Sprintf("the line for %s in %s lacks the options of its volume, so a boot can fail or leave the server down: "+
+					"add %s to it", shown(bind.point), fstabPath, strings.Join(missing, ",")))
+			}
+		}
+	}
+	return warnings
+}
