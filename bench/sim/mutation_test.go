@@ -70,9 +70,9 @@ var detectedBy = map[PlantedBug]Options{
 	ResubmitAppliedWrites:         {Scenario: Interruptions},
 	ResubmitInReverse:             {Scenario: Interruptions},
 	DisconnectWriters:             {Scenario: Interruptions},
-	CloseLinksWithoutQuorum:       {Scenario: Silences},
-	KeepSilentLeader:              {Scenario: Silences},
-	ExpireSessionsWithoutQuorum:   {Scenario: Silences},
+	CloseLinksWithoutQuorum:       {Seed: 1, Scenario: Silences},
+	KeepSilentLeader:              {Seed: 5, Scenario: Silences},
+	ExpireSessionsWithoutQuorum:   {Seed: 1, Scenario: Silences},
 	VoteBeforeWALFlush:            {Seed: 5, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 14, Scenario: SelfManagedScaling},
 

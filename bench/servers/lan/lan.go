@@ -28,6 +28,7 @@ type LAN struct {
 	healed        chan struct{}   // closed and replaced by Heal, which releases all delayed packets
 	queues        [][]*queue      // indexed by source and destination host
 	goroutines    sync.WaitGroup
+	filter        atomic.Pointer[func(packet []byte) bool]
 	tap           atomic.Pointer[func(packet []byte)]
 }
 
@@ -113,6 +114,9 @@ func (l *LAN) LimitRate(from, to, bitsPerSecond int) (lift func() error, err err
 // packet.
 func (l *LAN) SetTap(see func(packet []byte)) { l.tap.Store(&see) }
 
+// SetFilter sets a firewall, which reports whether an IPv4 packet is dropped. It is called like the tap. nil removes it.
+func (l *LAN) SetFilter(drops func(packet []byte) bool) { l.filter.Store(&drops) }
+
 // Heal ends all loss and delay. It also delivers the packets that are delayed at that moment.
 func (l *LAN) Heal() {
 	l.mu.Lock()
@@ -156,7 +160,9 @@ func (l *LAN) forward(from int, rnd *rand.Rand) {
 			if see := l.tap.Load(); see != nil {
 				(*see)(buf[:n])
 			}
-			l.routePacket(from, to, buf[:n], rnd)
+			if drops := l.filter.Load(); drops == nil || *drops == nil || !(*drops)(buf[:n]) {
+				l.routePacket(from, to, buf[:n], rnd)
+			}
 		}
 	}
 }

@@ -19,6 +19,9 @@ func (l *LAN) Enter(int) error { return errNeedsLinux }
 // UseHostsFile returns an error, because mount namespaces exist only on Linux.
 func UseHostsFile(string) error { return errNeedsLinux }
 
+// UseResolvConf returns an error, like UseHostsFile.
+func UseResolvConf(string) error { return errNeedsLinux }
+
 func (l *LAN) setMTU(int, uint32) error { return errNeedsLinux }
 
 func (h *host) close() error { return h.tun.Close() }

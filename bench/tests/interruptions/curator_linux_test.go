@@ -2,6 +2,7 @@ package interruptions
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,10 +22,12 @@ import (
 )
 
 const (
-	voters      = 3
-	clientHost  = 0 // on the LAN; server i is host i+1
-	tlsPort     = 2281
-	waitTimeout = 2 * time.Minute
+	clientHost        = 0 // on the LAN; server i is host i+1
+	tlsPort           = 2281
+	quorumPort        = 2888
+	electionPort      = 3888
+	maxSessionTimeout = 10 * time.Minute
+	waitTimeout       = 2 * time.Minute
 	// runVariable passes a run to the process that performs it, in a network of its own.
 	runVariable = "TROUPE_INTERRUPTIONS_RUN"
 )
@@ -33,6 +36,7 @@ const (
 type run struct {
 	Kind                                     servers.Kind
 	Binary, ServerClassPath, ClientClassPath string
+	Voters                                   int
 	TLS, AllFaults                           bool
 }
 
@@ -55,12 +59,18 @@ func TestMain(m *testing.M) {
 var faults = []struct {
 	name        string
 	killsLeader bool
+	keepsLeader bool // no quorum could elect another
 	inject      func(s *site, leader int)
 }{
 	{name: "the leader's machine pauses for 3 s", inject: func(s *site, leader int) { s.pause(leader, 3*time.Second) }},
+	{name: "no packets between the servers for 2 s, and no new connections", keepsLeader: true, inject: (*site).silenceBehindFirewall},
+	{name: "no packets between the servers for 2 s, and DNS denies their names", keepsLeader: true, inject: (*site).silenceWithoutNames},
+	{name: "the round trip between the servers rises to 2.5 s", keepsLeader: true, inject: (*site).delayPackets},
+	{name: "no packets between the servers for 3 s, while new sessions begin", keepsLeader: true, inject: (*site).visitDuringSilence},
+	{name: "no packets between the servers for 3 s, while a holder leaves", keepsLeader: true, inject: (*site).leaveDuringSilence},
+	{name: "silences recur after a holder has died", keepsLeader: true, inject: (*site).recurUntilLockIsFree},
 	{name: "the leader's machine pauses for 1.5 s", inject: func(s *site, leader int) { s.pause(leader, 1500*time.Millisecond) }},
-	{name: "no packets between the servers for 3 s", inject: func(s *site, _ int) { s.dropPackets(clientHost+1, 3*time.Second) }},
-	{name: "no packets at all for 5 s", inject: func(s *site, _ int) { s.dropPackets(clientHost, 5*time.Second) }},
+	{name: "no packets at all for 5 s", keepsLeader: true, inject: func(s *site, _ int) { s.dropPackets(clientHost, 5*time.Second) }},
 	{name: "the leader is killed", killsLeader: true, inject: (*site).kill},
 }
 
@@ -75,17 +85,22 @@ func TestCurator_KeepsItsLeadership(t *testing.T) {
 	curator := servertest.CuratorClassPath(t)
 	classes, err := servertest.CompileJava("testdata", curator)
 	require.NoError(t, err)
-	r := run{Kind: servers.Troupe, ClientClassPath: classes + ":" + curator, AllFaults: os.Getenv("TROUPE_MATRIX") == "all"}
-	if os.Getenv("TROUPE_TARGET") == string(servers.Apache) {
+	r := run{Kind: servers.Troupe, Voters: 3, ClientClassPath: classes + ":" + curator, AllFaults: os.Getenv("TROUPE_MATRIX") == "all"}
+	switch os.Getenv("TROUPE_TARGET") {
+	case string(servers.Apache):
 		r.Kind = servers.Apache
 		r.ServerClassPath = servertest.ClassPathOf(t, servertest.NewestApacheVersion)
-	} else {
+	case "0.12.0":
+		r.Binary = servertest.ReleasedBinary(t, "37ed9516")
+	default:
 		r.Binary = servertest.TroupeBinary(t)
 	}
 	t.Run("plaintext", r.inOwnProcess)
 	if r.AllFaults {
 		r.TLS = true
 		t.Run("TLS", r.inOwnProcess)
+		r.Voters = 5
+		t.Run("five voters with TLS", r.inOwnProcess)
 	}
 }
 
@@ -104,14 +119,18 @@ func (r run) inOwnProcess(t *testing.T) {
 func (r run) injectFaults(t *testing.T) {
 	s := startSite(t, r)
 	clients := startLatches(t, r.ClientClassPath, s.connectString, s.clientProperties)
+	s.clients = clients
 	before := clients.settle(t)
 	for n, fault := range faults {
 		if n > 0 && !r.AllFaults {
 			break
 		}
 		leader := s.awaitLeader()
+		epoch := s.epoch(leader)
 		fault.inject(s, leader)
-		s.awaitLeader()
+		if now := s.epoch(s.awaitLeader()); fault.keepsLeader && now != epoch {
+			t.Errorf("%s: the epoch has changed from %d to %d", fault.name, epoch, now)
+		}
 		after := clients.settle(t)
 		disturbed := 0
 		for i, c := range after {
@@ -133,6 +152,9 @@ func (r run) injectFaults(t *testing.T) {
 // site is an ensemble on a LAN.
 type site struct {
 	t                *testing.T
+	voters           int
+	names            *nameServer
+	clients          *latches
 	ensemble         *mesh.Ensemble
 	network          *lan.LAN
 	connectString    string
@@ -140,14 +162,22 @@ type site struct {
 }
 
 func startSite(t *testing.T, r run) *site {
-	network, err := lan.New(voters, 1)
+	network, err := lan.New(r.Voters, 1)
 	require.NoError(t, err)
-	s := &site{t: t, network: network}
-	spec := servers.EnsembleSpec{Kind: r.Kind, Dir: t.TempDir(), Servers: voters, Binary: r.Binary, ClassPath: r.ServerClassPath}
+	s := &site{t: t, voters: r.Voters, network: network}
+	s.startNameServer()
+	spec := servers.EnsembleSpec{Kind: r.Kind, Dir: t.TempDir(), Servers: r.Voters, Binary: r.Binary, ClassPath: r.ServerClassPath}
 	if r.TLS {
 		spec.Config = s.configureTLS()
 	}
-	s.ensemble, err = mesh.New(mesh.Spec{EnsembleSpec: spec, Partitionable: true, LAN: network})
+	spec.Config = append(spec.Config, fmt.Sprint("maxSessionTimeout=", maxSessionTimeout.Milliseconds()))
+	for i := range r.Voters {
+		spec.Config = append(spec.Config, fmt.Sprintf("server.%d=%s:%d:%d", i+1, hostName(i), quorumPort, electionPort))
+	}
+	useNameServer := func(server int, spec *servers.ServerSpec) {
+		spec.EnterNamespace = func() error { return errors.Join(network.Enter(server+1), lan.UseResolvConf(s.names.resolvConf)) }
+	}
+	s.ensemble, err = mesh.New(mesh.Spec{EnsembleSpec: spec, Partitionable: true, LAN: network, AdjustSpec: useNameServer})
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		for i, server := range s.ensemble.Servers {
@@ -167,8 +197,8 @@ func startSite(t *testing.T, r run) *site {
 // configureTLS prepares mutual TLS for the clients and between the servers, and returns the lines for zoo.cfg.
 func (s *site) configureTLS() (config []string) {
 	var hosts, addresses []string
-	for i := range voters {
-		hosts = append(hosts, lan.IP(i+1))
+	for i := range s.voters {
+		hosts = append(hosts, lan.IP(i+1), hostName(i))
 		addresses = append(addresses, fmt.Sprint(lan.IP(i+1), ":", tlsPort))
 	}
 	s.connectString = strings.Join(addresses, ",")
@@ -195,7 +225,7 @@ func (s *site) awaitLeader() (leader int) {
 		var err error
 		leader, err = s.ensemble.Leader(ctx)
 		require.NoError(s.t, err)
-		return len(s.ensemble.Followers(ctx)) == voters-1
+		return len(s.ensemble.Followers(ctx)) == s.voters-1
 	})
 	return leader
 }
@@ -203,7 +233,7 @@ func (s *site) awaitLeader() (leader int) {
 // pause suspends a server's machine, whose kernel then acknowledges no packet either.
 func (s *site) pause(server int, duration time.Duration) {
 	require.NoError(s.t, s.ensemble.Servers[server].Signal(syscall.SIGSTOP))
-	for host := range voters + 1 {
+	for host := range s.voters + 1 {
 		s.network.SetQuality(host, server+1, lan.Blackhole)
 		s.network.SetQuality(server+1, host, lan.Blackhole)
 	}
@@ -214,13 +244,17 @@ func (s *site) pause(server int, duration time.Duration) {
 
 // dropPackets drops all packets between the hosts from firstHost on.
 func (s *site) dropPackets(firstHost int, duration time.Duration) {
-	for from := firstHost; from <= voters; from++ {
-		for to := firstHost; to <= voters; to++ {
-			s.network.SetQuality(from, to, lan.Blackhole)
-		}
-	}
+	s.setQuality(firstHost, lan.Blackhole)
 	time.Sleep(duration)
 	s.network.Heal()
+}
+
+func (s *site) setQuality(firstHost int, quality lan.LinkQuality) {
+	for from := firstHost; from <= s.voters; from++ {
+		for to := firstHost; to <= s.voters; to++ {
+			s.network.SetQuality(from, to, quality)
+		}
+	}
 }
 
 // kill kills the leader, and starts it again when it has been replaced.

@@ -3,6 +3,7 @@ package interruptions
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strconv"
@@ -60,6 +61,9 @@ func (l *latch) record(event, detail string) {
 
 // latches is a running Latches.java.
 type latches struct {
+	commands io.Writer
+	results  chan string // of the commands
+
 	mu      sync.Mutex
 	clients [numClients]latch
 }
@@ -72,13 +76,13 @@ func startLatches(t *testing.T, classPath, hosts string, properties []string) *l
 	require.NoError(t, err)
 	cmd.Stdout = writeEnd
 	cmd.Stderr = os.Stderr
-	_, err = cmd.StdinPipe()
+	commands, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	child, err := subprocess.Spawn(cmd)
 	require.NoError(t, err)
 	require.NoError(t, writeEnd.Close())
 
-	l := new(latches)
+	l := &latches{commands: commands, results: make(chan string, 100)}
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		for lines := bufio.NewScanner(output); lines.Scan(); {
@@ -101,15 +105,31 @@ func (l *latches) record(line string) error {
 	if _, err := fmt.Fscan(strings.NewReader(line), &client, &event, &detail); err != nil {
 		return fmt.Errorf("the clients printed %q: %w", line, err)
 	}
+	if event == "result" {
+		l.results <- detail
+		return nil
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clients[client].record(event, detail)
 	return nil
 }
 
-// settle waits until every client leads, and every writer has written ten more times. It returns the clients' states,
-// with what they have noticed since the previous call.
-func (l *latches) settle(t *testing.T) (now [numClients]latch) {
+// command starts a command of Latches.java.
+func (l *latches) command(t *testing.T, name string) {
+	t.Helper()
+	_, err := fmt.Fprintln(l.commands, name)
+	require.NoError(t, err)
+}
+
+func (l *latches) awaitResult(t *testing.T) string {
+	t.Helper()
+	wait.Within(t, waitTimeout, "a command ends", func() bool { return len(l.results) > 0 })
+	return <-l.results
+}
+
+// awaitWrites waits until every client leads, and every writer has written n more times.
+func (l *latches) awaitWrites(t *testing.T, n int) {
 	t.Helper()
 	l.mu.Lock()
 	before := l.clients
@@ -118,16 +138,25 @@ func (l *latches) settle(t *testing.T) (now [numClients]latch) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for i, c := range l.clients {
-			if !c.leads || i < numWriters && c.writes < before[i].writes+10 {
+			if !c.leads || i < numWriters && c.writes < before[i].writes+n {
 				return false
 			}
 		}
-		now = l.clients
-		for i := range l.clients {
-			l.clients[i].noticed = nil
-			l.clients[i].wrong = nil
-		}
 		return true
 	})
+}
+
+// settle waits until every client leads, and every writer has written ten more times. It returns the clients' states,
+// with what they have noticed since the previous call.
+func (l *latches) settle(t *testing.T) (now [numClients]latch) {
+	t.Helper()
+	l.awaitWrites(t, 10)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now = l.clients
+	for i := range l.clients {
+		l.clients[i].noticed = nil
+		l.clients[i].wrong = nil
+	}
 	return now
 }

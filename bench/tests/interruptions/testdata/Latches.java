@@ -1,3 +1,4 @@
+import java.util.Scanner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.curator.framework.CuratorFramework;
@@ -10,7 +11,8 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * java Latches HOSTS CLIENTS WRITERS: each client leads an election of its own, and the first ones also write. Prints lines
- * of the form "CLIENT EVENT DETAIL", and ends with its standard input.
+ * of the form "CLIENT EVENT DETAIL", and ends with its standard input. The input line "visit" opens a session that reads at
+ * once, as zkCli.sh does, and prints the event "result".
  */
 final class Latches {
     private static final Pattern SERVER = Pattern.compile("remoteserver:[^/]*/([0-9.]+):");
@@ -65,6 +67,17 @@ final class Latches {
         }
     }
 
+    private static void visit(String hosts) {
+        try (ZooKeeper visitor = new ZooKeeper(hosts, 60_000, event -> { })) {
+            visitor.exists("/", false);
+            tell(-1, "result", KeeperException.Code.OK);
+        } catch (KeeperException e) {
+            tell(-1, "result", e.code());
+        } catch (Exception e) {
+            tell(-1, "result", e.getClass().getName());
+        }
+    }
+
     public static void main(String[] args) throws Exception {
         for (int i = 0; i < Integer.parseInt(args[1]); i++) {
             int number = i;
@@ -74,7 +87,11 @@ final class Latches {
                 new Thread(() -> write(client, number, path)).start();
             }
         }
-        System.in.readAllBytes();
+        for (Scanner input = new Scanner(System.in); input.hasNextLine(); ) {
+            if (input.nextLine().equals("visit")) {
+                new Thread(() -> visit(args[0])).start();
+            }
+        }
         System.exit(0);
     }
 }
