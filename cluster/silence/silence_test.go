@@ -155,3 +155,32 @@ func TestMonitor_StaysCutOffUntilTheRoleEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestMonitor_LeaderIsCutOffOnlyWhileSilentLinksCostItsQuorum(t *testing.T) {
+	m := New(Options{Self: 1, PeerTimeout: time.Second, MaxSilence: 10 * time.Second})
+	m.SetRole(Role{Leader: 1, Config: five})
+	var before State
+	for i, step := range []struct {
+		peer    wire.ServerID
+		silence time.Duration
+		want    State
+	}{
+		{peer: 2, silence: 2 * time.Second, want: State{IsCutOff: true, Silent: ids{2}}},
+		{peer: 2, want: State{IsCutOff: true}},
+		{peer: 3, want: State{}},
+		{peer: 3, silence: 2 * time.Second, want: State{IsCutOff: true, Silent: ids{3}}},
+		{peer: 2, silence: 2 * time.Second, want: State{IsCutOff: true, Silent: ids{2, 3}}},
+	} {
+		m.Observe(step.peer, Link{Silence: step.silence, Timeout: time.Second, PeerWaits: true})
+		got := m.State()
+		if !got.Equal(step.want) || got.Equal(before) {
+			t.Errorf("step %d: state %+v after %+v, want %+v", i, got, before, step.want)
+		}
+		before = got
+	}
+	m = New(Options{Self: 1, PeerTimeout: time.Second})
+	m.SetRole(Role{Leader: 1, Config: five})
+	if m.Observe(2, Link{Timeout: time.Second}); m.State().IsCutOff {
+		t.Error("a leader without a silent link is cut off, although only Zab knows which quorum it counts by")
+	}
+}

@@ -178,6 +178,9 @@ func (g *Gateway) Receive(c actor.Context) {
 		}
 		c.Send(m.RolePID, &sessions.ConnectionsRouted{})
 	case *CutOff:
+		if m.IsCutOff {
+			g.o.Metrics.Expiries.LeaderLost()
+		}
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.CutOff{IsCutOff: m.IsCutOff})
 		}

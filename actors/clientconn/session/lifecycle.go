@@ -36,7 +36,7 @@ func (s *Session) noteHeard(at time.Time) {
 		return
 	}
 	s.lifecycle.heardAt = at
-	s.lifecycle.lostLeader = s.o.Role == nil || s.o.ServiceLevel != connection.ServeAll
+	s.lifecycle.lostLeader = s.o.Role == nil || s.o.ServiceLevel != connection.ServeAll || s.conn.IsCutOff()
 }
 
 // traceSession adds a line about the connection's session.

@@ -352,6 +352,7 @@ func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
 func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []connection.Effect {
 	switch m := c.Message().(type) {
 	case *CutOff:
+		s.lifecycle.lostLeader = s.lifecycle.lostLeader || m.IsCutOff
 		return s.conn.SetCutOff(m.IsCutOff, time.Now(), do)
 	case *TurnAway:
 		return s.conn.TurnAway(do)

@@ -146,6 +146,9 @@ func (r run) injectFaults(t *testing.T) {
 		t.Logf("%s: %d of %d clients have noticed", fault.name, disturbed, numClients)
 		before = after
 	}
+	if r.AllFaults {
+		s.restartOverSlowPath()
+	}
 	require.NoError(t, s.ensemble.CheckNoAlarm())
 }
 

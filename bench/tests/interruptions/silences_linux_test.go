@@ -21,6 +21,8 @@ import (
 
 // These faults concern all servers alike, so that no election can help.
 
+var slowPath = lan.LinkQuality{Delay: 1250 * time.Millisecond}
+
 func (s *site) silenceServers(duration time.Duration) { s.dropPackets(clientHost+1, duration) }
 
 // silenceBehindFirewall drops new connections between the servers until the clients have written again.
@@ -51,9 +53,24 @@ func (s *site) silenceWithoutNames(int) {
 
 // delayPackets keeps the round trip between the servers at 2.5 s, until the clients have written over it.
 func (s *site) delayPackets(int) {
-	s.setQuality(clientHost+1, lan.LinkQuality{Delay: 1250 * time.Millisecond})
+	s.setQuality(clientHost+1, slowPath)
 	defer s.network.Heal()
 	s.clients.awaitWrites(s.t, 3)
+}
+
+// restartOverSlowPath makes a follower connect to its peers over a round trip that exceeds peerTimeout.
+func (s *site) restartOverSlowPath() {
+	follower := (s.awaitLeader() + 1) % s.voters
+	require.NoError(s.t, s.ensemble.Servers[follower].Kill())
+	for peer := 1; peer <= s.voters; peer++ {
+		s.network.SetQuality(peer, follower+1, slowPath)
+		s.network.SetQuality(follower+1, peer, slowPath)
+	}
+	defer s.network.Heal()
+	began := time.Now()
+	require.NoError(s.t, s.ensemble.Start(wait.WithTimeout(s.t, waitTimeout), follower))
+	s.awaitLeader()
+	s.t.Logf("a follower has joined over a slow path after %v", time.Since(began).Round(time.Second))
 }
 
 // visitDuringSilence opens new Java sessions, each of which reads at once.

@@ -15,6 +15,9 @@ func (c *Conn) SetCutOff(isCutOff bool, now time.Time, do []Effect) []Effect {
 	return append(do, WaitForLeader{TimerID: c.cutOffTimerID, Timeout: c.leaderWait(now)})
 }
 
+// IsCutOff reports whether the wait that SetCutOff has begun is running.
+func (c *Conn) IsCutOff() bool { return c.isCutOff }
+
 // CutOffSince returns when the server was cut off, or now if it is not. An interruption is that old when the leader is lost.
 func (c *Conn) CutOffSince(now time.Time) time.Time {
 	if c.isCutOff {
