@@ -47,6 +47,9 @@ func TestRepair_ChoosesTheSource(t *testing.T) {
 			if got := readable(d); got != c.writes || !log.Contains(`"source":"`+c.source) {
 				t.Errorf("got %d writes, want %d from the %s: %s", got, c.writes, c.source, log)
 			}
+			if log.Contains(event.DiskRepairedByOperator.Code) {
+				t.Errorf("the server takes its own repair for an operator's: %s", log)
+			}
 			if r.State.DiskFault() != peermsg.DiskOK || r.Metrics.Disk.Repairs.Load() != 1 || log.Contains(event.QuarantineRemoved.Code) {
 				t.Errorf("got the fault %v and %d repairs, want one repair that keeps its files: %s", r.State.DiskFault(), r.Metrics.Disk.Repairs.Load(), log)
 			}

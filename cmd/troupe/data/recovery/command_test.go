@@ -155,6 +155,9 @@ func TestRecover_ChangesNothingIfItRefusesOrIsRepeated(t *testing.T) {
 	restored := func(d *datatest.Disk) {
 		d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{RestorePoint: peermsg.RestorePoint{ID: "backup"}}))
 	}
+	laterFormat := func(d *datatest.Disk) {
+		d.Must(os.WriteFile(filepath.Join(d.Config.StateDir(), metadata.MembershipFile.Name), []byte("troupe membership 2\n"), 0o600))
+	}
 	declines := func(c *Command) { c.Confirm = func() error { return errors.New("declined") } }
 	for name, c := range map[string]struct {
 		history       steps
@@ -168,6 +171,7 @@ func TestRecover_ChangesNothingIfItRefusesOrIsRepeated(t *testing.T) {
 		"ensemble.servers":        {history: steps{member, (*datatest.Disk).SelfManage}, refusal: "This server had the id 1"},
 		"a copy dials the others": {history: steps{member, two}, flags: func(c *Command) { c.Copy = true }, refusal: "would dial the original"},
 		"damage":                  {history: steps{member, two, (*datatest.Disk).DamageLog}, refusal: "Run 'troupe repair' first"},
+		"a later release's files": {history: steps{member, two, laterFormat}, refusal: "later version"},
 		"it is pending":           {history: steps{member, two, recovered(t)}, says: "recovered for these voters already"},
 		"a start script":          {history: steps{member, two, recovered(t), elected, listing(1, 2, 4)}, says: "add --again"},
 		"that script and damage":  {history: steps{member, two, recovered(t), elected, (*datatest.Disk).DamageLog}, says: "add --again"},
@@ -295,7 +299,7 @@ func TestRecover_RefusesWhileAFormerMemberLeads(t *testing.T) {
 			d := build(t, steps{memberOf(1, 2)})
 			_, clientPort, _ := net.SplitHostPort(listen(t, "Zxid: 0x1\nMode: "+mode+"\n"))
 			line := "server.2=" + listen(t, "") + ":12:participant;" + clientPort + "\n"
-			d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: d.Lines(1) + line}))
+			d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: line + d.Lines(1)}))
 			run, out := command(d)
 			datatest.WantError(t, run.Recover(t.Context()), c.refusal)
 			held, err := persistence.InspectDataDirs(d.Config.DataDir, d.Config.DataLogDir, persistence.Options{})
