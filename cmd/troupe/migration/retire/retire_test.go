@@ -89,7 +89,7 @@ func TestFindUnretired_NamesOnlyFilesOfAReplacedZooKeeper(t *testing.T) {
 		"deleted after a use": {state: files{imported: ""}},
 	} {
 		if got := findUnretired(&config.Config{DataDir: c.state.writeTo(t, t.TempDir())}, 0, func() bool { return true }); len(got) != c.want {
-			t.Errorf("%s: got %q, want %d causes", name, got, c.want)
+			t.Errorf("%s: got %v, want %d causes", name, got, c.want)
 		}
 	}
 }
