@@ -167,7 +167,8 @@ func (o *Options) injectAndWait(ctx context.Context, t *target, fault Fault, vic
 		at.repaired = time.Now()
 	case fault == RestartFollower:
 		at.killed = at.fault
-		if err := servers.Sleep(ctx, o.FollowerDowntime); err != nil {
+		// Start skips a server whose process has not ended yet.
+		if err := errors.Join(servers.Sleep(ctx, o.FollowerDowntime), t.Servers[victim].WaitExited(ctx)); err != nil {
 			return at, err
 		}
 		at.fault = time.Now()
