@@ -30,12 +30,14 @@ const (
 // only in error messages.
 func start(ctx context.Context, path string, cfg *config.Config, o actors.Options) (*actors.Server, error) {
 	hasTakenOver := sync.OnceValue(func() bool { return retire.HasTakenOver(cfg) })
+	// Such a ZooKeeper may accept writes while it has the port. Only another start looks for those.
+	originalCanServe := sync.OnceValue(func() bool { return retire.OriginalCanServe(cfg) })
 	for begun, warned := time.Now(), false; ; {
 		s, err := actors.Start(cfg, o)
 		timeout, interval, why := bindTimeout, bindRetryInterval, "a port is in use; retrying in case its process is shutting down"
 		isInUse := errors.Is(err, syscall.EADDRINUSE)
 		switch {
-		case isInUse && hasTakenOver():
+		case isInUse && hasTakenOver() && !originalCanServe():
 			timeout = retire.PortWait
 		case isInUse:
 		case errors.As(err, new(*net.DNSError)):

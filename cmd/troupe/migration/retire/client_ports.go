@@ -25,6 +25,12 @@ import (
 // opens its client port before it finds its data disabled, and exits.
 const PortWait = 30 * time.Second
 
+// OriginalCanServe reports whether a machine has the record of an offline migration, which is not finished yet.
+func OriginalCanServe(c *config.Config) bool {
+	prepared, _ := inplace.PredecessorOf(c.File) // the commands that need the record report its damage
+	return prepared.Original != nil && !IsFinished(c)
+}
+
 // HasTakenOver reports whether a server's files show that it has replaced a ZooKeeper. They show the same after a rollback.
 // Files that cannot be read show nothing.
 func HasTakenOver(c *config.Config) bool {
