@@ -44,7 +44,7 @@ func (l *lostWritesReports) syncKeptCopies() error {
 	l.store.Lock()
 	defer l.store.Unlock()
 	known := l.ownCopies()
-	notes, err := persistence.KeptCopies(l.o.Config.DataDir)
+	notes, err := persistence.KeptCopies(l.o.Config.DataDir, l.o.Persistence.Files)
 	isComplete := err == nil
 	var found []peermsg.KeptCopy
 	for _, note := range notes {
