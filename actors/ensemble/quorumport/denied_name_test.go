@@ -10,10 +10,10 @@ import (
 
 	"github.com/miekg/dns"
 
-	"troupe/actors/actortest/certtest"
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/resolver"
+	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
 	"troupe/wire"
 )
