@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"bytes"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
+	"troupe/persistence/zookeeper"
 	"troupe/wire"
 )
 
@@ -138,5 +141,43 @@ func TestStoreRecovered_KeepsSessionsAndTheClusterVersion(t *testing.T) {
 			}
 			return err
 		})
+	}
+}
+
+func TestStreamSnapshot_SendsEveryZnodeOrFails(t *testing.T) {
+	for _, isCorrupt := range []bool{false, true} {
+		d := datatest.New(t)
+		d.Write(3)
+		c := checkpoint(d.Tree)
+		values := make(map[string][]byte)
+		for path, value := range c.Nodes {
+			if !znode.IsBuiltIn(path) || path == "/" { // a checkpoint has only the built-in znodes that have changed
+				values[path] = bytes.Clone(value)
+			}
+		}
+		if isCorrupt {
+			values[d.Acknowledged[1]] = []byte{0xff}
+		}
+		c.Nodes = maps.All(values)
+		var stream bytes.Buffer
+		d.Update(func(s *snapshot.Snapshot, _ *wal.Log) error {
+			d.Must(s.Commit(c))
+			e, err := s.Export()
+			d.Must(err)
+			defer e.Close()
+			if err := StreamSnapshot(&stream, e); (err != nil) != isCorrupt {
+				t.Errorf("corrupt %t: got %v", isCorrupt, err)
+			}
+			return nil
+		})
+		if isCorrupt {
+			continue
+		}
+		r := znode.NewRestorer(zookeeper.SessionPassword)
+		_, err := zookeeper.ReadSnapshot(&stream, r)
+		d.Must(err)
+		if got := r.TreeAt(d.LastZxid()); len(d.Missing(got)) > 0 || got.Counts().Nodes != d.Tree.Counts().Nodes {
+			t.Errorf("got %+v, without %v; want %+v", got.Counts(), d.Missing(got), d.Tree.Counts())
+		}
 	}
 }

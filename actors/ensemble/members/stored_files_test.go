@@ -6,6 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/datatest"
+	"troupe/actors/actortest/require"
 	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/state"
 	"troupe/cluster/membership"
@@ -115,6 +116,48 @@ func TestBaselineAtStart_FindsAChangedIDInTheFilesOfAnEarlierRelease(t *testing.
 		d.Must(err)
 		if got := baseline.DescribeChangedIDs(1, file); (got != "") != (id != 1) {
 			t.Errorf("with the data of server %d: got %q", id, got)
+		}
+	}
+}
+
+// storedBy returns the membership file once the actor's writes have ended.
+func storedBy(t *testing.T, a *membersActor) metadata.Membership {
+	a.diskUsers.Wait()
+	stored, err := metadata.MembershipOf(a.o.Config.DataDir, nil)
+	require.NoError(t, err)
+	return stored
+}
+
+func TestAbsentVoters_AreStoredUntilEachConnects(t *testing.T) {
+	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
+	a.onVotersAbsent(&votersAbsent{[]wire.ServerID{3, 2}})
+	for _, step := range []struct {
+		connected wire.ServerID
+		want      string
+	}{{connected: 4, want: "2 3"}, {connected: 2, want: "3"}, {connected: 3}} {
+		a.onWarningCleared(&warningCleared{step.connected})
+		if got := storedBy(t, a).AbsentVoters; got != step.want {
+			t.Errorf("after server %d has connected: stored %q, want %q", step.connected, got, step.want)
+		}
+	}
+}
+
+func TestRecordTrust_LetsNoForgottenSettingOverrideTheVoters(t *testing.T) {
+	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
+	file := a.QuorumConfig()
+	rules, err := file.WithStoredRules(file.Rules())
+	require.NoError(t, err)
+	a.ApplyQuorumRules(rules)
+	for _, step := range []struct{ isSet, hasQuorum, allowed bool }{
+		{hasQuorum: true, allowed: true},
+		{isSet: true, allowed: true},
+		{isSet: true, hasQuorum: true},
+		{isSet: true},
+	} {
+		a.trustIsSet.Store(step.isSet)
+		a.recordTrust(step.hasQuorum)
+		if got := storedBy(t, a).OverrideAllowed; got != step.allowed {
+			t.Errorf("%+v: stored %t", step, got)
 		}
 	}
 }

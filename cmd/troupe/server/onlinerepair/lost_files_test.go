@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/datatest"
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/reason"
@@ -60,6 +61,7 @@ func TestFindLostFiles_TellsALossFromANewServer(t *testing.T) {
 		removed, want     string
 	}{
 		"all is there":               {},
+		"the report is outdated":     {reported: true},
 		"only the pid file is gone":  {removed: "data/troupe_server.pid"},
 		"a stopped server":           {stopped: true, removed: everything},
 		"a new server":               {removed: "data/troupe log/troupe"},
@@ -91,22 +93,13 @@ func TestFindLostFiles_TellsALossFromANewServer(t *testing.T) {
 
 // The caller stops the server unless it gets an error, and so destroys data that are not saved.
 func TestSaveLostFiles_SucceedsOnlyOnceTheServerCouldRestart(t *testing.T) {
-	rewrite := func(d *datatest.Disk) {
-		d.Must(os.WriteFile(filepath.Join(d.Config.StateDir(), "current"), []byte("the next generation"), 0o600))
-	}
 	for name, c := range map[string]struct {
-		answer func(d *datatest.Disk, interrupt func())
-		want   string
+		rewrites, recovers bool // the server activates new files, and withdraws its report
+		want               string
 	}{
-		"the files are back": {answer: func(d *datatest.Disk, _ func()) {
-			rewrite(d)
-			d.Must(daemon.SetUnavailableReason(d.Config.DataDir, ""))
-		}},
-		"the rewrite is unfinished": {answer: func(_ *datatest.Disk, interrupt func()) { interrupt() }, want: "the server was not stopped"},
-		"the server still lacks files": {want: "the server was not stopped", answer: func(d *datatest.Disk, interrupt func()) {
-			rewrite(d)
-			interrupt()
-		}},
+		"the files are back":           {rewrites: true, recovers: true},
+		"the rewrite is unfinished":    {recovers: true, want: "has not rewritten its files"},
+		"the server still lacks files": {rewrites: true, want: "still lacks files"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -119,9 +112,17 @@ func TestSaveLostFiles_SucceedsOnlyOnceTheServerCouldRestart(t *testing.T) {
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
 			done := make(chan error, 1)
-			go func() { done <- SaveLostFiles(ctx, d.Config, io.Discard) }()
+			var out logtest.Buffer
+			go func() { done <- SaveLostFiles(ctx, d.Config, &out) }()
 			wait.Until(t, "the command asks for a rewrite", func() bool { return persistence.TakeRewriteRequest(d.Config.DataDir) != nil || len(done) > 0 })
-			c.answer(d, interrupt)
+			if c.recovers {
+				d.Must(daemon.SetUnavailableReason(d.Config.DataDir, ""))
+			}
+			if c.rewrites {
+				d.Must(os.WriteFile(filepath.Join(d.Config.StateDir(), "current"), []byte("the next generation"), 0o600))
+				wait.Until(t, "the command sees the new files", func() bool { return out.Contains("has rewritten") })
+			}
+			interrupt()
 			datatest.WantError(t, wait.Receive(t, done), c.want)
 		})
 	}
