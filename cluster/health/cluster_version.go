@@ -12,9 +12,10 @@ import (
 
 // SettleInitialVersion corrects the cluster version of an ensemble that needs only a quorum to reach
 // schema.ClusterVersionOfNewEnsembles. The leader has chosen that version, but the tree gets it only with the next write.
+// A leader of another release may not have chosen it: those up to 0.12.0 wait for all members.
 func (r *Report) SettleInitialVersion(hasWrites bool) {
 	isPinned := r.ClusterVersionHeld && r.ClusterVersion > schema.ClusterVersionFirst
-	if r.ClusterVersion == 0 || r.LeaderID == wire.Nobody || isPinned {
+	if r.ClusterVersion == 0 || r.LeaderID == wire.Nobody || isPinned || r.leaderRunsAnotherRelease() {
 		return
 	}
 	next := uint8(schema.ClusterVersionOfNewEnsembles)
@@ -132,9 +133,15 @@ func (r Report) CanFinalizeWithoutAbsent(version uint8) error {
 		return err
 	}
 	// Leaders up to 0.12.0 ignore the request, and their cluster version does not show that.
-	leader, _ := r.Member(r.LeaderID)
-	if self, isMember := r.Member(r.ReportedBy); isMember && leader.Version != self.Version {
-		return fmt.Errorf("the leader, server %d, runs another release than server %d: upgrade all running members first", leader.ID, self.ID)
+	if r.leaderRunsAnotherRelease() {
+		return fmt.Errorf("the leader, server %d, runs another release than server %d: upgrade all running members first", r.LeaderID, r.ReportedBy)
 	}
 	return nil
+}
+
+// leaderRunsAnotherRelease compares the leader's release with that of the reporting member.
+func (r Report) leaderRunsAnotherRelease() bool {
+	leader, _ := r.Member(r.LeaderID)
+	self, isMember := r.Member(r.ReportedBy)
+	return isMember && leader.Version != self.Version
 }

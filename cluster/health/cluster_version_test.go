@@ -71,6 +71,16 @@ func TestReport_QuorumHasTheInitialVersionBeforeItsNextWrite(t *testing.T) {
 	}
 }
 
+func TestReport_EarlierLeaderStillWaitsForAnAbsentMember(t *testing.T) {
+	r := withThird(1, neverStarted)
+	r.Members[0].Version = "0.12.0"
+	r.SettleInitialVersion(true)
+	r.WarnOfMissingFeatures()
+	if r.ClusterVersion != 1 || len(r.Warnings) != 1 {
+		t.Errorf("cluster version %d with the warnings %q, want 1 and a warning", r.ClusterVersion, r.Warnings)
+	}
+}
+
 func TestReport_WarningNamesWhoHoldsTheVersionAndWhatIsMissing(t *testing.T) {
 	leaderless := withThird(1, neverStarted)
 	leaderless.LeaderID = wire.Nobody
