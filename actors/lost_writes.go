@@ -9,9 +9,15 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// AcknowledgeLostWrites durably acknowledges the reports of lost writes and of kept copies that this server knows, and returns
+// AcknowledgeLostWrites is AcknowledgeReports without the list of copies.
+func (s *Server) AcknowledgeLostWrites(within time.Duration) ([]peermsg.LostWrites, error) {
+	reports, _, err := s.AcknowledgeReports(within)
+	return reports, err
+}
+
+// AcknowledgeReports durably acknowledges the reports of lost writes and of kept copies that this server knows, and returns
 // those that were unacknowledged. The other members learn of it from this one.
-func (s *Server) AcknowledgeLostWrites(within time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error) {
+func (s *Server) AcknowledgeReports(within time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error) {
 	in, pids := s.current(), s.pidsOfKind("members")
 	switch {
 	case !in.config.Ensemble():

@@ -185,7 +185,7 @@ func (f *fakeServer) EndSession(id wire.SessionID, _ time.Duration) (bool, error
 	return id == 0x1a, f.refusal
 }
 
-func (f *fakeServer) AcknowledgeLostWrites(time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error) {
+func (f *fakeServer) AcknowledgeReports(time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error) {
 	return f.state.LostWrites(), f.state.KeptCopies(), f.refusal
 }
 

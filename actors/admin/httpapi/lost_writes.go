@@ -17,7 +17,7 @@ const acknowledgeTimeout = 10 * time.Second
 
 // lossAcknowledger is the part of actors.Server that acknowledges lost writes.
 type lossAcknowledger interface {
-	AcknowledgeLostWrites(within time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error)
+	AcknowledgeReports(within time.Duration) ([]peermsg.LostWrites, []peermsg.KeptCopy, error)
 }
 
 // lostWrites lists the unacknowledged reports of committed writes that the ensemble has lost, and of kept copies.
@@ -32,7 +32,7 @@ func (s *commandService) acknowledge(q *commandRequest) (*adminapi.LostWrites, e
 	if !ok {
 		return nil, refusal(http.StatusServiceUnavailable, "this server is starting: try again, or ask another server")
 	}
-	reports, copies, err := server.AcknowledgeLostWrites(acknowledgeTimeout)
+	reports, copies, err := server.AcknowledgeReports(acknowledgeTimeout)
 	for _, r := range reports {
 		event.Event{Type: event.LostWritesAcknowledged, By: q.operator(), Detail: fmt.Sprintf("of server %d, up to zxid %v", r.Server, r.Zxid)}.
 			Emit(s.o.Events, s.o.Log).Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg("an operator has acknowledged the loss of committed writes")
