@@ -115,6 +115,7 @@ func (l *Link) noteFrames() {
 		l.framesAtLastCheck = frames
 		l.bytesAtLastCheck = bytes
 		l.lastHeardAt = l.clock.now
+		l.isClaimed = false
 	}
 }
 

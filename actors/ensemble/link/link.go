@@ -94,6 +94,7 @@ type Link struct {
 	isSilent          bool          // the link has timed out, and is kept
 	checksPaths       bool          // see other_path.go
 	hasOtherPath      bool
+	isClaimed         bool          // an unverified stream has claimed the peer's id since the peer was last heard
 	pathRoundTrip     time.Duration // measured only while the link is overdue
 	limitsBackoff     bool
 	stateChangedAt    time.Duration // when the stream or the link last went up or down

@@ -13,13 +13,18 @@ import (
 // A peer may have an address on each of several networks. If one network fails, no server hears a quorum, and yet new
 // connections help. So while a link is overdue, it finds out whether the peer answers at only some of its addresses. If it
 // answers at all of them, the outage is over, and the link is about to resume.
+//
+// A peer may also have restarted on another machine. If it connects through NAT or a sidecar, its new stream cannot be verified
+// until the old link has ended. So after such a claim, any answer at a listed address shows that a new connection helps.
 
-// checkPaths starts a check, unless one is running or the peer has only one address.
+// checkPaths starts a check, unless one is running or there is nothing to find out.
 func (l *Link) checkPaths(c actor.Context) {
 	addresses := strings.Split(l.o.Network.address(l.o.Peer), "|")
-	if len(addresses) < 2 || l.checksPaths {
+	isClaimed := l.isClaimed
+	if len(addresses) < 2 && !isClaimed || l.checksPaths {
 		return
 	}
+	l.isClaimed = false
 	l.checksPaths = true
 	p := l.peerConn
 	nonce := l.id
@@ -36,7 +41,7 @@ func (l *Link) checkPaths(c actor.Context) {
 				answered++
 			}
 		}
-		root.Send(self, &pathsChecked{nonce, 0 < answered && answered < len(addresses)})
+		root.Send(self, &pathsChecked{nonce, answered > 0 && (isClaimed || answered < len(addresses))})
 	}()
 }
 

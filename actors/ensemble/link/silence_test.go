@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/actortest/wait"
 	"troupe/cluster/backlog"
 	"troupe/cluster/quorum"
 	"troupe/cluster/silence"
@@ -13,9 +14,13 @@ import (
 )
 
 // followWithoutTheThird makes a server of a pair keep its silent link for ten timeouts, as if server 1 led, and server 3 were down.
-func (s *testServer) followWithoutTheThird(peer wire.ServerID) (silences *Silences) {
+func (s *testServer) followWithoutTheThird(peer wire.ServerID) *Silences {
+	return s.keepSilentLink(peer, 10)
+}
+
+func (s *testServer) keepSilentLink(peer wire.ServerID, timeouts time.Duration) (silences *Silences) {
 	s.inside(peer, func(_ actor.Context, l *Link) {
-		silences = NewSilences(silence.Options{Self: s.id, PeerTimeout: l.o.PeerTimeout, MaxSilence: 10 * l.o.PeerTimeout})
+		silences = NewSilences(silence.Options{Self: s.id, PeerTimeout: l.o.PeerTimeout, MaxSilence: timeouts * l.o.PeerTimeout})
 		silences.SetRole(silence.Role{Leader: 1, Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}})
 		l.o.Silences = silences
 	})
@@ -53,8 +58,9 @@ func (p *peerConn) dropFrames(drop bool) {
 func TestSilence_LinkEndsAfterTheLimitOrIfThePeerWouldNotWait(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[uint8]int{linkVersionStandby: heartbeatsPerTimeout + 1, linkVersionWaits: 10*heartbeatsPerTimeout + 1} {
-		f, a, _ := pair(t, setup{stepped: true})
+		f, a, b := pair(t, setup{stepped: true})
 		a.followWithoutTheThird(2)
+		b.keepSilentLink(1, 100) // it learns from the heartbeats that it is not heard, and must not close first
 		a.inside(2, func(_ actor.Context, l *Link) { l.peerHello.LinkVersions.High = version })
 		f.blackhole(2, 1, true)
 		ticks := 0
@@ -79,4 +85,21 @@ func TestSilence_RestartedPeerReplacesItsLinkWithoutATick(t *testing.T) {
 	}
 	restarted := f.start(t, 2, []wire.ServerID{1}, setup{timeout: time.Minute})
 	awaitLinkUp(t, a, restarted)
+}
+
+func TestSilence_PeerThatHasMovedBehindNATReplacesItsLink(t *testing.T) {
+	t.Parallel()
+	f, a, b := pair(t, setup{stepped: true})
+	a.keepSilentLink(2, 100_000)
+	b.dead.Store(true)
+	f.freeze()
+	b.inside(1, func(_ actor.Context, l *Link) { l.peerConn.dropFrames(true) })
+	o := from(map[wire.ServerID]string{2: "127.0.0.6"})
+	o.timeout = time.Minute
+	moved := f.start(t, 2, []wire.ServerID{1}, o)
+	wait.Until(t, "the silent link ends", func() bool {
+		a.tick(2)
+		return len(a.links[2].downs) > 0
+	})
+	awaitLinkUp(t, a, moved)
 }
