@@ -46,7 +46,7 @@ type Link struct {
 	// PeerWaits is false for release 0.12.0 and earlier, which close every silent link, and cannot report PeerIsCutOff.
 	PeerWaits    bool
 	PeerIsCutOff bool
-	// HasOtherPath says that the peer answers at another of its addresses, so that a new connection would help.
+	// HasOtherPath says that the peer answers at another of its addresses or has moved, so that a new connection would help.
 	HasOtherPath bool
 }
 
@@ -76,6 +76,7 @@ type Monitor struct {
 type link struct {
 	Link
 	sparedUntil time.Duration
+	usefulAt    time.Duration // when the link last led to anything but a deposed leader
 }
 
 // New returns the Monitor of a server without links.
@@ -107,12 +108,18 @@ func (m *Monitor) SetRole(r Role) {
 func (m *Monitor) Observe(peer wire.ServerID, seen Link) (keep bool) {
 	l := m.links[peer]
 	if l == nil {
-		l = new(link)
+		l = &link{usefulAt: seen.Now}
 		m.links[peer] = l
 	}
 	l.Link = seen
 	m.spare(l)
-	if l.IsSilent() && !m.waitsFor(l) {
+	// A deposed leader may reach only this server, and then hears of no successor. Its report must last, because that of a
+	// new leader may date from before the election.
+	isDeposed := peer == m.role.Leader && l.PeerIsCutOff && m.role.IsObsolete
+	if !isDeposed {
+		l.usefulAt = l.Now
+	}
+	if l.Now-l.usefulAt > m.o.PeerTimeout || l.IsSilent() && !m.waitsFor(l) {
 		m.Forget(peer)
 		return false
 	}

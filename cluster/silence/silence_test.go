@@ -84,6 +84,10 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 		"there is no role to keep": {role: Role{Leader: wire.Nobody, Config: three}, links: peers{2: dead, 3: dead},
 			closed: times{2: timeout, 3: timeout}},
 		"the role is obsolete": {role: Role{Leader: 2, Config: five, IsObsolete: true}, links: peers{2: dead, 3: heard}, closed: times{2: timeout}},
+		"the others have replaced a leader that only this server hears": {role: Role{Leader: 2, Config: five, IsObsolete: true},
+			links: peers{2: {isCutOff: true}, 3: heard, 4: {isCutOff: true}}, closed: times{2: timeout}, isCutOff: true},
+		"a peer has another leader, but this one has a quorum": {role: Role{Leader: 2, Config: five, IsObsolete: true},
+			links: peers{2: heard, 3: heard, 4: heard}},
 		"another network works": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, hasOtherPath: true}},
 			closed: times{2: timeout}},
 		"the peer has closed the link": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, isEarlierRelease: true}},
@@ -182,5 +186,19 @@ func TestMonitor_LeaderIsCutOffOnlyWhileSilentLinksCostItsQuorum(t *testing.T) {
 	m.SetRole(Role{Leader: 1, Config: five})
 	if m.Observe(2, Link{Timeout: time.Second}); m.State().IsCutOff {
 		t.Error("a leader without a silent link is cut off, although only Zab knows which quorum it counts by")
+	}
+}
+
+func TestMonitor_KeepsANewLeaderThatWasCutOffBeforeItsElection(t *testing.T) {
+	m := New(Options{Self: 1, PeerTimeout: time.Second, MaxSilence: 10 * time.Second})
+	m.SetRole(Role{Leader: 3, Config: five, IsObsolete: true})
+	for now := time.Minute; now < time.Minute+5*time.Second; now += heartbeat {
+		if now == time.Minute+2*time.Second {
+			m.SetRole(Role{Leader: 2, Config: five, IsObsolete: true})
+		}
+		seen := Link{Now: now, Timeout: time.Second, PeerWaits: true, PeerIsCutOff: now < time.Minute+2500*ms}
+		if !m.Observe(2, seen) {
+			t.Fatalf("the link to the new leader is closed at %v", now)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -75,6 +76,8 @@ func (l *Link) checkSilence() error {
 	case keep:
 		l.setSilent(seen.IsSilent())
 		return nil
+	case !seen.IsSilent():
+		return errors.New("the peer leads without a quorum, and other servers have replaced it")
 	case l.heardAgo() > seen.Timeout:
 		return fmt.Errorf("the peer timed out: nothing received for %v", l.heardAgo().Truncate(l.clock.tick))
 	}
