@@ -276,6 +276,35 @@ func TestOffline_InterruptedRunKeepsTheServerDownUntilItIsRepeated(t *testing.T)
 	cmdtest.Expect(t, 0, "before-migration-", "takeover", m.cfg, "--undo")
 }
 
+func TestOffline_MigratesAZooKeeperThatHasNeverHadAClient(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	require.NoError(t, os.Remove(m.oldData+"/version-2/log.1"))
+	m.write(m.oldData+"/version-2/snapshot.0", "an empty tree")
+	m.offline(0, "Copied")
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, "", "cli", "--server", m.address, "create", "/new", "value")
+	cmdtest.Expect(t, 0, "", "stop", m.cfg)
+	m.offline(1, "already migrated")
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, m.oldData+"/version-2 is now a plain file", "takeover", m.cfg, "--finish")
+	cmdtest.Expect(t, 0, "This machine is finished", "takeover", m.cfg, "--dry-run")
+}
+
+func TestOffline_IsRepeatedAfterAFailedImport(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	missing := m.oldData + "/version-2/log.3"
+	m.log(txn{op: wire.OpCreate, session: 7, path: "/middle"})
+	m.log(txn{op: wire.OpCreate, session: 7, path: "/last"})
+	require.NoError(t, os.Rename(missing, m.dir+"/backup"))
+	m.offline(0, "Copied")
+	cmdtest.Expect(t, 1, "log.4", "start", m.cfg)
+	require.NoError(t, os.Rename(m.dir+"/backup", missing))
+	m.offline(0, "Copied")
+	m.wantServed("/middle")
+}
+
 func TestOffline_OriginalOfACopyByHandIsNamedAfterwards(t *testing.T) {
 	t.Parallel()
 	m := newOfflineMachine(t)

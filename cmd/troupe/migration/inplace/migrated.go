@@ -27,6 +27,9 @@ func CheckHasMigrated(ctx context.Context, c *config.Config) error {
 }
 
 func hasMigrated(ctx context.Context, c *config.Config) (bool, error) {
+	if p, _ := PredecessorOf(c.File); p.Original != nil && p.Original.Zxid == 0 { // ZooKeeper had nothing to import
+		return true, nil
+	}
 	if !c.Ensemble() { // it has no quorum port, and cannot have received the data from a peer
 		dirs, err := persistence.InspectDataDirs(c.DataDir, c.DataLogDir, persistence.Options{})
 		return dirs.ImportedZxid != 0, err

@@ -54,6 +54,9 @@ func newOfflinePlan(o Options, service Service) (*offlinePlan, error) {
 		if p.record.Offline.Zxid, err = p.files.EndZxid(); err != nil && p.running == "" { // a log that grows may look damaged
 			return err
 		}
+		if _, logs := p.files.Paths(); len(logs) == 0 && p.record.Offline.Zxid == 0 {
+			return nil // ZooKeeper has never had a client, and an import would refuse its snapshot.0 for lack of a log
+		}
 		p.data, err = listData(p.files, p.old.settings.value("dataDir"), p.config)
 		return err
 	})
@@ -312,7 +315,9 @@ func (p *offlinePlan) checkTroupeIsStopped() error {
 
 // checkIsWanted returns an error if the command is repeated by mistake: ZooKeeper has not run, so Troupe has the newer tree.
 func (p *offlinePlan) checkIsWanted() error {
-	if !exists(p.present.StateDir()) || p.running != "" || p.earlier != nil && p.earlier.Offline.IsIncomplete {
+	entries, err := os.ReadDir(p.present.StateDir())
+	isEmpty := errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 // a failed import leaves the directory
+	if isEmpty || p.running != "" || p.earlier != nil && p.earlier.Offline.IsIncomplete {
 		return nil
 	}
 	copied, err := copiedZxid(p.present)
@@ -323,7 +328,7 @@ func (p *offlinePlan) checkIsWanted() error {
 	if p.earlier != nil && !p.earlier.Offline.IsManual {
 		again = "run '" + p.earlier.undoCommand(p.file.path) + "', which keeps them"
 	}
-	if last, lastErr := p.files.LastZxid(); err != nil || lastErr != nil || last > copied || copied == 0 {
+	if last, lastErr := p.files.LastZxid(); err != nil || lastErr != nil || last > copied || copied == 0 && p.earlier == nil {
 		return errors.Join(err, lastErr)
 	}
 	return fmt.Errorf("this machine is already migrated, and ZooKeeper has written nothing since, so Troupe's data are the newer ones. "+
