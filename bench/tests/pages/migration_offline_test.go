@@ -216,6 +216,15 @@ func TestMigrations_OfflineWaitsForItsVolume(t *testing.T) {
 	m.run("zk1", "test $(systemctl show --value -p NRestarts troupe) = 0")
 }
 
+func TestMigrations_OfflineSuitsAHardenedMachine(t *testing.T) {
+	m := newStandaloneMigration(t)
+	const ownDropIn = "/etc/systemd/system/troupe.service.d/volumes.conf"
+	m.run("zk1", "mkdir -p $(dirname "+ownDropIn+"); printf '[Unit]\\nRequiresMountsFor=/srv\\n' >"+ownDropIn+"\numask 077\n"+
+		m.offlineStep(2)+"await "+troupeStatus+"\n"+m.offlineStep(3)+"test -f "+ownDropIn+"\n"+
+		says+"await lacks Warning "+troupeStatus+"\nlacks 'cannot tell' runuser -u troupe -- "+troupeCheck)
+	m.wantTroupeUnderAWriter("before")
+}
+
 func TestMigrations_OfflineCompletesOrChangesNothing(t *testing.T) {
 	m := newStandaloneMigration(t)
 	const unchanged = configFiles + " | diff files -\n"

@@ -37,16 +37,19 @@ func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) e
 // checkMigration returns the error with which the record of a migration keeps the server from starting.
 func (r *checkReport) checkMigration(ctx context.Context, c *target.ConfigFile) error {
 	err := inplace.CheckStart(ctx, c.Path)
-	if cfg, invalid := c.LoadPartial(); !inplace.HasRecord(c.Path) && invalid == nil { // without a record, the server starts
+	cfg, invalid := c.LoadPartial()
+	if !inplace.HasRecord(c.Path) && invalid == nil { // without a record, the server starts
 		if err := retire.CheckOneTree(ctx, cfg); errors.Is(err, inplace.ErrDiverged) {
 			output.Warnf(r.errs, "%v", err)
 		}
 	}
-	if errors.Is(err, inplace.ErrUnverified) {
-		output.Warnf(r.errs, "%v", err)
-		return nil
+	if !errors.Is(err, inplace.ErrUnverified) {
+		return err
 	}
-	return err
+	if invalid != nil || !retire.IsFinished(cfg) {
+		output.Warnf(r.errs, "%v", err)
+	}
+	return nil
 }
 
 // checkLeftovers reports what ties the server to ZooKeeper's package, or to a running ZooKeeper.

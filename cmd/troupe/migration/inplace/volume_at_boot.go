@@ -18,7 +18,7 @@ import (
 // RequiresMountsFor= would not do: after a mount that has failed or timed out, systemd never tries the service again. With
 // Wants=, the server refuses to start, and each of its restarts asks for the mount again.
 const (
-	volumeDropIn     = "/etc/systemd/system/troupe.service.d/volumes.conf"
+	volumeDropIn     = "/etc/systemd/system/troupe.service.d/volumes-by-takeover.conf"
 	volumeDropInHead = "# Written by 'troupe takeover'. The service waits for the volumes of its data.\n[Unit]\n"
 	fstabPath        = "/etc/fstab"
 )

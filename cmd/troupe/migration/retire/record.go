@@ -60,7 +60,10 @@ func (r record) save(configPath string) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(recordFile(configPath), 0o644, durable.Content(append(text, '\n')))
+	return durable.Replace(recordFile(configPath), 0o644, func(f *os.File) error {
+		_, err := f.Write(append(text, '\n'))
+		return errors.Join(err, f.Chmod(0o644)) // whatever root's umask is, the server reads the record
+	})
 }
 
 func removeRecord(configPath string) error {
