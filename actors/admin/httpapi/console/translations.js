@@ -100,6 +100,8 @@ export const words = {
     'why all': '/에 대한 모든 권한이 있는 사용자에게만 표시됩니다.', 'why away': '이 서버는 지금 클라이언트 요청을 처리하지 않습니다.',
     said: { // what servers say, with {} for what varies
       'ensemble.servers does not resolve: {}; correct the setting or the DNS record': 'ensemble.servers의 이름을 조회할 수 없습니다({0}). ensemble.servers 설정이나 DNS를 바로잡으세요',
+      'too few voters answer; this server keeps its role for up to syncLimit ticks, and writes wait; check the network between the servers':
+        '응답하는 투표 서버가 너무 적습니다. 이 서버는 최대 syncLimit 틱 동안 역할을 유지하며, 쓰기는 대기합니다. 서버 사이의 네트워크를 확인하세요',
       'the ensemble waits for a quorum; start the voters, unless a recovery has left them out. If a server runs but does not answer, check the firewall and the source address of the connections. If a majority is permanently lost or has moved, see \'troupe ensemble recover --help\'':
         '앙상블이 쿼럼을 기다립니다. 복구에서 제외된 서버가 아니라면 투표 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 과반수가 영구히 없어졌거나 이전되었다면 troupe ensemble recover --help를 참고하세요',
       'the first election after a recovery waits for every voter, and these are missing: {}; start them, after \'troupe ensemble recover\' on each, even an empty one. To do without a server, delete its line in every zoo.cfg, stop the servers, run \'troupe ensemble recover\' on each, even an empty one, and start them':
