@@ -59,7 +59,7 @@ type keeperReadiness struct {
 func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
 	status, a := http.StatusOK, keeperReadiness{Status: "ok"}
 	a.Details.Role = s.o.Info.Mode()
-	a.Details.HasLeader = a.Details.Role.HasQuorum()
+	a.Details.HasLeader = s.o.Info.HasQuorum()
 	for _, c := range s.readiness() {
 		if c.err != nil {
 			status, a.Status = http.StatusServiceUnavailable, "fail"
