@@ -32,6 +32,7 @@ func (m *migration) wantTroupeUnderAWriter(znodes string) {
 }
 
 func TestMigrations_OfflineReadsTheFileAsZooKeeperDoes(t *testing.T) {
+	skipUnlessAllMigrations(t)
 	for name, edit := range map[string]string{
 		"CRLF":          `sed -i 's/$/\r/' zoo.cfg`,
 		"spaces":        `sed -i 's|^dataDir=.*|  dataDir = /var/lib/zookeeper |' zoo.cfg`,
@@ -94,6 +95,7 @@ func (l launcher) enable() string {
 }
 
 func TestMigrations_OfflineRetiresZooKeeperWhateverStartsIt(t *testing.T) {
+	skipUnlessAllMigrations(t)
 	for name, l := range launchers {
 		t.Run(name, func(t *testing.T) {
 			m := newStandaloneMigration(t)
