@@ -1,0 +1,8 @@
+// Package data groups the commands' work on stored data.
+//
+//	backup      takes, checks and restores backups
+//	subtree     exports, imports and restores subtrees over the client protocol
+//	history     finds the requests in a log, for 'troupe log'
+//	compare     finds the differences between two trees
+//	recovery    recovers an ensemble from the disks that are left
+package data
