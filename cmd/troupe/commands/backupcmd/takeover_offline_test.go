@@ -17,7 +17,9 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/persistence/zookeeper"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // offlineMachine has the files of a stopped standalone ZooKeeper, whose tree has the znode /old.
@@ -276,11 +278,32 @@ func TestOffline_InterruptedRunKeepsTheServerDownUntilItIsRepeated(t *testing.T)
 	cmdtest.Expect(t, 0, "before-migration-", "takeover", m.cfg, "--undo")
 }
 
+// leaveOnlyFirstSnapshot replaces ZooKeeper's log by a snapshot.0 with these znodes.
+func (m *offlineMachine) leaveOnlyFirstSnapshot(paths ...string) {
+	require.NoError(m.T, os.Remove(m.oldData+"/version-2/log.1"))
+	var snapshot strings.Builder
+	require.NoError(m.T, zookeeper.WriteSnapshot(&snapshot, &zookeeper.SnapshotContent{Nodes: func(yield func(string, *schema.Znode) bool) {
+		for _, path := range paths {
+			if !yield(path, &schema.Znode{ACL: &wire.OpenACL}) {
+				return
+			}
+		}
+	}}))
+	m.write(m.oldData+"/version-2/snapshot.0", snapshot.String())
+}
+
+func TestOffline_DoesNotTakeARenamedSnapshotForAnEmptyTree(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	m.leaveOnlyFirstSnapshot("/", "/zookeeper", "/restored")
+	m.offline(0, "Copied")
+	cmdtest.Expect(t, 1, "no transaction log", "start", m.cfg)
+}
+
 func TestOffline_MigratesAZooKeeperThatHasNeverHadAClient(t *testing.T) {
 	t.Parallel()
 	m := newOfflineMachine(t)
-	require.NoError(t, os.Remove(m.oldData+"/version-2/log.1"))
-	m.write(m.oldData+"/version-2/snapshot.0", "an empty tree")
+	m.leaveOnlyFirstSnapshot("/", "/zookeeper", "/zookeeper/config", "/zookeeper/quota")
 	m.offline(0, "Copied")
 	cmdtest.Expect(t, 0, "", "start", m.cfg)
 	cmdtest.Expect(t, 0, "", "cli", "--server", m.address, "create", "/new", "value")

@@ -54,7 +54,7 @@ func newOfflinePlan(o Options, service Service) (*offlinePlan, error) {
 		if p.record.Offline.Zxid, err = p.files.EndZxid(); err != nil && p.running == "" { // a log that grows may look damaged
 			return err
 		}
-		if _, logs := p.files.Paths(); len(logs) == 0 && p.record.Offline.Zxid == 0 {
+		if p.files.IsUnused() {
 			return nil // ZooKeeper has never had a client, and an import would refuse its snapshot.0 for lack of a log
 		}
 		p.data, err = listData(p.files, p.old.settings.value("dataDir"), p.config)
