@@ -8,6 +8,7 @@
 //   - zab: the Zab leader and follower; a standalone server is an ensemble of one
 //   - handshake: whether two servers may link, given their Hello messages
 //   - backlog: how long data wait on a link, and how fast it is
+//   - silence: when a server gives up a link that delivers nothing
 //   - startup: the steps from a server's files to its role, and at a migration's cutover
 //   - repair: what a server does whose files are damaged when it starts
 //   - node: a server's life cycle, and whether it may bootstrap, join, vote or serve

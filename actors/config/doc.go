@@ -22,7 +22,7 @@
 //
 // Server lines are parsed by package membership. A file with no server line, or with one, belongs to a single server. Of the two ports in a server
 // line, servers use the first for everything; the second one is for Apache ZooKeeper's elections. Keys
-// that Apache does not have: peerTimeout, in milliseconds, after which a silent server counts as gone;
+// that Apache does not have: peerTimeout, in milliseconds, after which a quorum does without a silent server;
 // quorumSecret or quorumSecretFile, the secret that all servers of an ensemble share (the environment
 // variable TROUPE_QUORUM_SECRET can also set it); trustEmptyServers, for one start, which lets servers
 // vote that have lost their data.

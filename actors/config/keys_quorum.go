@@ -17,7 +17,7 @@ func quorumKeys(c *Config) []Key {
 			intRule(&c.InitLimit, 1, maxTicks, "a number of ticks")),
 		supportedKey("syncLimit", "5", "how many ticks a follower may lag behind the leader, and a server without a quorum keeps its role and its clients",
 			intRule(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
-		supportedKey("peerTimeout", "1000", "the time in milliseconds after which a silent peer is considered down; at most syncLimit ticks",
+		supportedKey("peerTimeout", "1000", "the time in milliseconds after which a server that hears a quorum gives up a silent peer; at most syncLimit ticks",
 			millisRule(&c.PeerTimeout, 50, math.MaxInt32, "a time")),
 		supportedKey("quorumListenOnAllIPs", "false", "whether the quorum port listens on all interfaces, rather than only on the address in the server.N line",
 			boolRule(&c.QuorumListenOnAllIPs)),
