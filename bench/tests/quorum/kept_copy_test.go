@@ -249,7 +249,10 @@ func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 			if out, _ := e.troupe(strings.Fields(warning[1])[1:]...); !strings.Contains(out, fmt.Sprintf("%q: znode: there, and missing", path)) {
 				t.Errorf("%s does not find the further write: %s", warning[1], out)
 			}
-			e.run(fmt.Sprintf("troupe restore %s/zoo.cfg --from %s --zxid %v --path %s --apply", e.Dir(0), warning[2], further, path))
+			plan := e.run(fmt.Sprintf("troupe restore %s/zoo.cfg --from %s --zxid %v --path %s --apply", e.Dir(0), warning[2], further, path))
+			if !strings.Contains(plan, fmt.Sprintf("as of zxid %v (time unknown)", further)) {
+				t.Errorf("the plan gives a time for imported data: %s", plan)
+			}
 			e.wantValues("", map[string]string{path: "imported"})
 
 			e.stop(0, 1, 2)

@@ -235,8 +235,11 @@ func (r *subtreeRestore) printApplyCommand(cmd *cobra.Command, flags string) {
 
 func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origin subtree.Origin) {
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n",
-		subtree.QuotePath(origin.Path), origin.Zxid, origin.Time.Local().Format(output.TimeLayout), subtree.QuotePath(origin.RestorePath))
+	at := origin.Time.Local().Format(output.TimeLayout)
+	if origin.Time.IsZero() { // imported data have no log
+		at = "time unknown"
+	}
+	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n", subtree.QuotePath(origin.Path), origin.Zxid, at, subtree.QuotePath(origin.RestorePath))
 	plan.Print(out)
 	if origin.Timeline > 0 {
 		fmt.Fprintf(out, "Timeline: %d\n", origin.Timeline)
