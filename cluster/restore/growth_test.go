@@ -10,7 +10,7 @@ import (
 
 func TestCheckRecovered_ComparesDisksWithoutAClusterIDByTheirHistories(t *testing.T) {
 	original := peermsg.StandaloneRuns{}.Begin(0, 7)
-	stranger := peermsg.StandaloneRuns{}.Begin(0, 8)
+	unrelated := peermsg.StandaloneRuns{}.Begin(0, 8)
 	disk := func(id string, runs peermsg.StandaloneRuns, committed, last wire.Zxid) *peermsg.Recovery {
 		log := peermsg.RecoveredLog{Runs: runs, CommittedZxid: committed}
 		return Request{}.Record(Disk{ServerID: 2, ClusterID: id, LastZxid: last, LogIntact: true, Log: log}).WithPending(true)
@@ -27,8 +27,8 @@ func TestCheckRecovered_ComparesDisksWithoutAClusterIDByTheirHistories(t *testin
 		"a member":                         {a: snapshot, b: disk("cluster", original, 12, 12), links: true},
 		"the winner has led":               {a: snapshot.WithPending(false), b: disk("standalone-b", original, 9, 9), links: true},
 		"both have had a leader":           {a: snapshot.WithPending(false), b: disk("standalone-b", original, 9, 9).WithPending(false), links: true},
-		"another standalone server":        {a: snapshot, b: disk("standalone-b", stranger, 9, 9)},
-		"it is late":                       {a: snapshot.WithPending(false), b: disk("standalone-b", stranger, 9, 9)},
+		"another standalone server":        {a: snapshot, b: disk("standalone-b", unrelated, 9, 9)},
+		"it is late":                       {a: snapshot.WithPending(false), b: disk("standalone-b", unrelated, 9, 9)},
 		"a disk that has committed none":   {a: snapshot, b: disk("backup", nil, 0, 5)},
 		"an earlier release has recovered": {a: snapshot, b: withoutHistory},
 		"two ensembles of one original":    {a: disk("one", original, 9, 9), b: disk("other", original, 9, 9)},

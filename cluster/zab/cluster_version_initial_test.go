@@ -62,7 +62,7 @@ func TestInitialVersion_LateMemberIsRefusedOnlyIfItIsTooOld(t *testing.T) {
 	}
 }
 
-// The next leader knows only the cluster id, and must not lock out a founding member that is restarting.
+// The next leader knows only the cluster id, and must not lock out an initial member that is restarting.
 func TestInitialVersion_FirstQuorumKeepsItsOlderMember(t *testing.T) {
 	for supported, wantOfNextLeader := range map[uint8]uint8{1: 1, 6: 1, 7: 7} {
 		first := bootstrapWith(t, Position{}, supported, unchanged)

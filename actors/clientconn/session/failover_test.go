@@ -17,7 +17,7 @@ func (f *fixture) findLeader(leader sessions.LeaderInfo, round int, catchUp stri
 	f.tell(&responder.CaughtUp{Round: round})
 }
 
-// After the loss of ZooKeeper's leader, nothing tells whether a write was committed.
+// After the loss of ZooKeeper's leader, the outcome of a write is unknown.
 func TestFailover_ResubmitsNoWriteThatWentToZooKeeper(t *testing.T) {
 	zooKeeper := sessions.LeaderInfo{IsZooKeeper: true}
 	loseWrite := func(f *fixture, round int) {
