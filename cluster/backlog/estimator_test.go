@@ -182,3 +182,17 @@ func TestEstimator_LeavesASlowLinkToItsTimeoutOnceItDeliversNothing(t *testing.T
 		t.Errorf("got %+v after 3 s without a confirmation, want no delay", e)
 	}
 }
+
+func TestEstimator_AnOutageIsNoBacklogAfterARestart(t *testing.T) {
+	l := link{sendRate: 1 << 30}
+	l.run(time.Minute, 10_000)
+	l.sendRate = 0
+	if e := l.run(5*time.Second, 10_000); e.Delay < 4*time.Second {
+		t.Fatalf("during the outage: %+v, want a delay", e)
+	}
+	l.Restart()
+	l.sendRate = 1 << 30
+	if e := l.run(interval, 10_000); e.Delay > interval {
+		t.Errorf("after the outage: %+v, want no delay", e)
+	}
+}

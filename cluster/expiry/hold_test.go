@@ -26,3 +26,16 @@ func TestTracker_HeldTimeDoesNotCount(t *testing.T) {
 		}
 	}
 }
+
+func TestTracker_HoldRestartsTheTimeoutOfASessionFromAfterAnEarlierHold(t *testing.T) {
+	const s = time.Second
+	tracker := NewTracker(tick, 0)
+	tracker.Hold(5 * s)
+	run(tracker, 5*s, 6*s, nil)
+	tracker.Add(1, 6*s, 6*s)
+	run(tracker, 6*s, 8*s, nil)
+	tracker.Hold(11 * s)
+	if got, want := run(tracker, 11*s, time.Minute, nil)[1], 17*s; got < want || got > want+2*tick {
+		t.Errorf("the session expires at %v, want %v", got, want)
+	}
+}

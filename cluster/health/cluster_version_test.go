@@ -92,6 +92,7 @@ func TestReport_WarningNamesWhoHoldsTheVersionAndWhatIsMissing(t *testing.T) {
 		"absent":           {report: withThird(1, neverStarted), want: []string{"at 1 by server 3 not serving", "SASL", "NoAuth", "--allow-absent"}, not: "then"},
 		"old":              {report: withThird(1, oldAndUp), want: []string{"server 3 with an earlier release", "SASL"}, not: "finalize"},
 		"pinned":           {report: withThird(6, pinning), want: []string{"server 3 with upgrade.autoFinalize=false", "subtree", "finalize'"}, not: "Keeper"},
+		"synchronizing":    {report: withThird(1, Member{State: Syncing}), want: []string{"server 3 not serving"}},
 		"all features":     {report: withThird(7, neverStarted)},
 		"about to rise":    {report: withThird(6, Member{State: Lagging, Release: Release{MaxClusterVersion: 7}})},
 		"unknown":          {report: withThird(0, neverStarted)},

@@ -25,6 +25,14 @@ func TestMergeKeptCopies_ConvergesOnTheLatestReports(t *testing.T) {
 	}
 }
 
+// Servers usually have the same dataDir.
+func TestMergeKeptCopies_HasOneReportForEachServerAndDirectory(t *testing.T) {
+	reports := []peermsg.KeptCopy{{Server: 1, Directory: "/a"}, {Server: 2, Directory: "/a"}}
+	if merged := MergeKeptCopies(reports, reports); !slices.Equal(merged, reports) {
+		t.Errorf("got %+v, want %+v", merged, reports)
+	}
+}
+
 func TestAddKeptCopies_WarnsOfAMembersCopyWithItsCauseAndACommand(t *testing.T) {
 	r := Report{Members: []Member{{ID: 1}, {ID: 2, ClientAddress: "zk2:2181"}}}
 	r.AddKeptCopies([]peermsg.KeptCopy{

@@ -40,6 +40,23 @@ func TestSilence_ClientsWaitOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestSilence_OnlyAServingServerIsCutOff(t *testing.T) {
+	m := followerOfThree()
+	if m.OnSilence(silence.State{Silent: []wire.ServerID{2}}) || m.IsCutOff() {
+		t.Error("a server that hears its leader is cut off")
+	}
+	m.OnSilence(cutOff)
+	if m.RoleEnded(zab.RoleEnded{}); m.IsCutOff() {
+		t.Error("a server without a role is cut off")
+	}
+	m.Elected(0, 3)
+	m.OnSilence(cutOff)
+	m.OnRoleServing()
+	if !m.OnSilence(cutOff) {
+		t.Error("the clients are not told that the server was cut off when it began to serve")
+	}
+}
+
 // A restarted member withholds its vote while a peer reports its predecessor, and two confirmed leaders are a split brain.
 func TestSilence_ServerDoesNotVouchForSilentPeers(t *testing.T) {
 	m := followerOfThree()
@@ -52,19 +69,23 @@ func TestSilence_ServerDoesNotVouchForSilentPeers(t *testing.T) {
 
 func TestSilence_RoleIsObsoleteIfWaitingCannotSaveIt(t *testing.T) {
 	for name, c := range map[string]struct {
-		peer              peermsg.Notification
-		shutsDown, isLost bool
+		peer                        peermsg.Notification
+		shutsDown, isFenced, isLost bool
 	}{
 		"a peer has the same leader": {peer: peermsg.Notification{State: peermsg.Following, Leader: 3}},
 		"a peer votes for another":   {peer: peermsg.Notification{State: peermsg.Looking, Leader: 2}},
 		"a peer has no leader":       {peer: peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}},
 		"a peer leads":               {peer: peermsg.Notification{State: peermsg.Leading, Leader: 2}, isLost: true},
 		"the server shuts down":      {peer: peermsg.Notification{State: peermsg.Following, Leader: 3}, shutsDown: true, isLost: true},
+		"the server is fenced":       {peer: peermsg.Notification{State: peermsg.Following, Leader: 3}, isFenced: true, isLost: true},
 	} {
 		m := followerOfThree()
 		m.Received(2, &c.peer)
 		if c.shutsDown {
 			m.Shutdown()
+		}
+		if c.isFenced {
+			m.fence = &Fence{}
 		}
 		if got := m.SilenceRole(quorum.Config{}).IsObsolete; got != c.isLost {
 			t.Errorf("%s: obsolete = %v, want %v", name, got, c.isLost)

@@ -68,3 +68,18 @@ func TestClientWait_EndsEarlyOnlyIfTheServerCannotRejoin(t *testing.T) {
 		}
 	}
 }
+
+func TestClientWait_BeginsAnewAfterTheServerHasServed(t *testing.T) {
+	m := New(Options{Self: 1})
+	w := ClientWait{PeerTimeout: time.Second}
+	for _, lostAt := range []time.Duration{0, time.Minute} {
+		m.Elected(0, 3)
+		m.OnRoleServing()
+		w.TurnsAway(m, lostAt)
+		m.RoleEnded(zab.RoleEnded{})
+		m.peers = map[wire.ServerID]*peermsg.Notification{2: {State: peermsg.Following, Leader: 3}}
+		if w.TurnsAway(m, lostAt) || !w.TurnsAway(m, lostAt+3*time.Second) {
+			t.Errorf("the leader is lost at %v: the clients are not turned away 3 s later", lostAt)
+		}
+	}
+}

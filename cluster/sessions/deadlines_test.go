@@ -14,6 +14,14 @@ type quorumOfOne struct{ Learners }
 func (quorumOfOne) QuorumIsServing() bool  { return true }
 func (quorumOfOne) HasSilentLearner() bool { return false }
 
+// silentLinks is a leader's view of learners whose links are silent while the flag is set.
+type silentLinks struct {
+	quorumOfOne
+	areSilent *bool
+}
+
+func (l silentLinks) HasSilentLearner() bool { return *l.areSilent }
+
 // leadership is a period in which the server leads, after an outage.
 type leadership struct {
 	epoch         wire.Epoch
@@ -67,5 +75,19 @@ func TestDeadlines_ContinueOnlyIfNoOtherServerCanHaveLed(t *testing.T) {
 		if got := expiryOf(c.periods); got != c.want {
 			t.Errorf("%s: the session is closed after %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestTick_TimeWithSilentLinksDoesNotCountAgainstASession(t *testing.T) {
+	const tick, timeout, silence = 100 * time.Millisecond, 30 * time.Second, 5 * time.Second
+	var areSilent bool
+	l := NewLeader(1, silentLinks{areSilent: &areSilent})
+	l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 30_000}, TickInterval: tick}, 0, nil)
+	now := tick
+	for ; now < time.Minute && len(l.Tick(now)) == 0; now += tick {
+		areSilent = now >= 28*time.Second && now < 28*time.Second+silence
+	}
+	if want := timeout + silence; now < want || now > want+TimeoutSlack(timeout)+tick {
+		t.Errorf("the session expires after %v, want %v", now, want)
 	}
 }

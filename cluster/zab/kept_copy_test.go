@@ -71,11 +71,19 @@ func TestFollower_SaysWhyItKeepsACopy(t *testing.T) {
 func TestFollower_AsksForASnapshotOnceIfItsImportIsLonger(t *testing.T) {
 	history := &peermsg.TenureHistory{EpochHistory: peermsg.EpochHistory{}.AppendAfter(wire.MakeZxid(1, 9), peermsg.LeaderTenure{First: 2, Number: 1})}
 	own := Position{Imported: true, LastZxid: wire.MakeZxid(2, 3), CommittedZxid: wire.MakeZxid(2, 3)}
-	_, out := stepTo(own, history)
+	f, out := stepTo(own, history)
 	if ended := firstEffect[RoleEnded](out); ended == nil || !ended.NeedSnapshot {
 		t.Errorf("effects = %+v, want the role to end and ask for a snapshot", out)
 	}
+	wantEffect[RoleEnded](t, f.Step(Received{From: 2, Message: history}, nil), false)
+
+	_, out = stepTo(own, &peermsg.TenureHistory{}) // it does not say where the ensemble has begun
+	wantEffect[RoleEnded](t, out, false)
 	own.NeedSnapshot = true
+	_, out = stepTo(own, history)
+	wantEffect[RoleEnded](t, out, false)
+	own.NeedSnapshot = false
+	own.UnverifiedImport = true
 	_, out = stepTo(own, history)
 	wantEffect[RoleEnded](t, out, false)
 }

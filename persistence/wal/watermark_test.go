@@ -9,6 +9,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/ldb"
+	"troupe/wire"
 )
 
 func TestWatermark_OnlyALiveCopyMayLagBehindIt(t *testing.T) {
@@ -39,5 +40,25 @@ func TestWatermark_OnlyALiveCopyMayLagBehindIt(t *testing.T) {
 				t.Errorf("the log opens with intact = %t; want damaged = %t, intact = %t", l.IsIntact(), c.damaged, c.intact)
 			}
 		})
+	}
+}
+
+func TestStoreCommitPoint_LetsTheLogDoWithoutItsWatermark(t *testing.T) {
+	t.Parallel()
+	for noted, want := range map[wire.Zxid]wire.Zxid{2: 2, 9: 3} { // a quorum may have records that this log lacks
+		dir := writeLog(t, InitialState{Integrity: LogIntact}, entriesFrom(1, 3))
+		l, _, err := OpenWithWatermark(dir, ldb.Options{}, NewWatermarkTracker(filepath.Join(t.TempDir(), "watermark"), ldb.Options{}, nil, Watermark{}))
+		require.NoError(t, err)
+		require.NoError(t, l.NoteCommitted(noted))
+		require.NoError(t, l.StoreCommitPoint())
+		stored := l.CommittedZxid()
+		require.NoError(t, l.Close())
+
+		l, _, err = OpenWithWatermark(dir, ldb.Options{}, nil)
+		require.NoError(t, err)
+		if reopened := l.CommittedZxid(); stored != want || reopened != want {
+			t.Errorf("noted %v: the commit point is %v, and %v without the watermark; want %v", noted, stored, reopened, want)
+		}
+		require.NoError(t, l.Close())
 	}
 }
