@@ -44,6 +44,11 @@ func (s *injector) wipeCorrupted(v int) error {
 		if err := s.restartEmpty(r); err != nil {
 			return err
 		}
+		if s.awaitVoters != nil {
+			if err := s.awaitVoters(s.ctx, r); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

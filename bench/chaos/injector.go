@@ -18,19 +18,20 @@ import (
 // from 0.
 type injector struct {
 	*mesh.Ensemble
-	ctx        context.Context
-	leader     int // the server that led when the step began
-	rnd        *rand.Rand
-	affected   []int           // servers that a fault has hit
-	detail     string          // see FaultEvent.Detail
-	killed     []int           // servers that a fault has killed, and that the repair will restart
-	damaged    map[int]bool    // servers with damaged files, from this step or an earlier one
-	voters     int             // number of voters, which precede the observers
-	recipes    *RecipeWorkload // nil for the workload "requests"
-	offline    []int           // servers that the operator has stopped, and that no fault selects
-	spares     int             // the number of machines beyond the ensemble's, which network faults hit too
-	retryStart StartRetrier    // nil unless an operator takes care of servers that refuse to start
-	ca         **CA            // signs the servers' certificates; CA rotation replaces it
+	ctx         context.Context
+	leader      int // the server that led when the step began
+	rnd         *rand.Rand
+	affected    []int           // servers that a fault has hit
+	detail      string          // see FaultEvent.Detail
+	killed      []int           // servers that a fault has killed, and that the repair will restart
+	damaged     map[int]bool    // servers with damaged files, from this step or an earlier one
+	voters      int             // number of voters, which precede the observers
+	recipes     *RecipeWorkload // nil for the workload "requests"
+	offline     []int           // servers that the operator has stopped, and that no fault selects
+	spares      int             // the number of machines beyond the ensemble's, which network faults hit too
+	retryStart  StartRetrier    // nil unless an operator takes care of servers that refuse to start
+	awaitVoters VoterWaiter     // nil if a server that has lost its disk keeps its vote
+	ca          **CA            // signs the servers' certificates; CA rotation replaces it
 	// Functions that repair the faults. undo runs first, in reverse order, and ends pauses and partitions. starts runs
 	// next, and restarts servers.
 	undo, starts []func() error
@@ -39,11 +40,14 @@ type injector struct {
 // StartRetrier starts servers again after a start has failed with an error.
 type StartRetrier func(ctx context.Context, failure error, which []int) error
 
+// VoterWaiter waits until the autopilot has replaced the vote of a machine that has lost its disk, and serves again.
+type VoterWaiter func(ctx context.Context, machine int) error
+
 func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map[int]bool, seed uint64) (*injector, error) {
 	leader, err := e.Leader(ctx)
 	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, recipes: o.recipes,
-		retryStart: o.RetryStart,
-		rnd:        rand.New(rand.NewPCG(seed, 0))}, err
+		retryStart: o.RetryStart, awaitVoters: o.AwaitVoters,
+		rnd: rand.New(rand.NewPCG(seed, 0))}, err
 }
 
 // randomDuration returns a random duration in a range.

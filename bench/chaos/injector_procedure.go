@@ -31,7 +31,7 @@ type InjectedFault struct {
 // Inject begins the fault. The caller must undo it, also after an error.
 func (p ProcedureFault) Inject(ctx context.Context, o *Options, e *mesh.Ensemble) (InjectedFault, error) {
 	in := &injector{Ensemble: e, ctx: ctx, voters: o.Voters, spares: p.SpareMachines, damaged: p.Damaged,
-		retryStart: o.RetryStart, rnd: rand.New(rand.NewPCG(p.Seed, 0))}
+		retryStart: o.RetryStart, awaitVoters: o.AwaitVoters, rnd: rand.New(rand.NewPCG(p.Seed, 0))}
 	for machine, server := range e.Servers {
 		if !server.Running() || slices.Contains(p.Joining, machine) {
 			in.offline = append(in.offline, machine)

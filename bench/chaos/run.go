@@ -66,6 +66,7 @@ type Options struct {
 	runProduction  ProductionRunner
 	Sites          Sites        // set while that workload runs
 	RetryStart     StartRetrier // set while that workload runs
+	AwaitVoters    VoterWaiter  // set while that workload runs a self-managed ensemble
 	repeatFlags    []string     // the flags that the user has given, and that a repetition of the run needs
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -101,4 +102,20 @@ func (d *Deployment) AwaitHealthy(ctx context.Context) (r health.Report, err err
 		return nil
 	})
 	return r, err
+}
+
+// awaitOddVoters is the VoterWaiter of a self-managed ensemble. A server without its disk returns as an observer, so until a
+// promotion three voters are two, which tolerate no further loss. A procedure may keep the ensemble from being healthy.
+func (r *Run) awaitOddVoters(ctx context.Context, machine int) error {
+	return r.Eventually(ctx, func(ctx context.Context) error {
+		var report health.Report
+		out, unhealthy := r.Command(ctx, machine, "ensemble", "health", "zoo.cfg", "--json")
+		if err := json.Unmarshal(out, &report); err != nil {
+			return errors.Join(unhealthy, err)
+		}
+		if report.Voters%2 == 0 {
+			return fmt.Errorf("the ensemble has %d voters, want an odd number", report.Voters)
+		}
+		return nil
+	})
 }

@@ -71,6 +71,9 @@ func runWorkload(ctx context.Context, o chaos.Options, runProcedure ProcedureRun
 		Damaged:      make(map[int]bool),
 	}
 	o.RetryStart = r.retryStart
+	if o.Profile.SelfManaged {
+		o.AwaitVoters = r.awaitOddVoters
+	}
 	if err := r.installLibraries(); err != nil {
 		return nil, err
 	}

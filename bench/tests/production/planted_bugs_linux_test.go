@@ -67,6 +67,10 @@ var plantedWriteBugs = []struct {
 	}},
 }
 
+// anotherDisk is no bug. It makes the rare choice of seed 995207090: a fault that repeats during a procedure hits another follower.
+var anotherDisk = patch{file: "bench/chaos/disk_faults.go", before: "if err := s.wipeCorrupted(v); err != nil {",
+	code: "for _, other := range followers(s) { if s.damaged[v] { v = other } }"}
+
 // plantBugs writes patched copies of the files, and returns the flag with which the go command uses them.
 func plantBugs(t *testing.T) string {
 	t.Helper()
@@ -93,6 +97,7 @@ func plantBugs(t *testing.T) string {
 			plant(bug.name, p)
 		}
 	}
+	plant("another-disk", anotherDisk)
 	dir := t.TempDir()
 	replace := make(map[string]string)
 	for path, source := range sources {
@@ -116,6 +121,15 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", binary, "troupe/cmd/troupe").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
+	t.Run("no violation after two damaged disks in a self-managed ensemble", func(t *testing.T) {
+		t.Parallel()
+		args := strings.Fields("chaos --workload production --seed 995207090 --observers 0 --for 40s --faults fail-over,tear-follower")
+		cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", t.TempDir())...)
+		cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG=another-disk")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%v:\n%s", err, out)
+		}
+	})
 	for _, bug := range plantedWriteBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
