@@ -59,6 +59,8 @@ var instructions = []instruction{
 		`stop the servers, run 'troupe ensemble recover( --again)?' on each, even an empty one`), (*firstElectionRun).recoverAll},
 	// The command's help has the same steps.
 	{regexp.MustCompile(`(If a majority is permanently lost) or has moved, (see|use) 'troupe ensemble recover( --again)?`), (*firstElectionRun).recoverAll},
+	{regexp.MustCompile(`still counts by the voters ([\d ]+), which .* Give server (\d+) the lines of those voters( and its own line with ':observer')?`),
+		(*firstElectionRun).joinStoredVoters},
 }
 
 // followAdvice applies one remedy. The seed decides whose status the operator reads first.
@@ -254,6 +256,32 @@ func (r *firstElectionRun) recoverAll(a advice) string {
 		n.file = file
 		r.recover(n, a.match[3] != "")
 	})
+}
+
+// joinStoredVoters gives a server the voters that another one counts by, until it serves. The submatches are those voters, the
+// server, and the words that make it an observer.
+func (r *firstElectionRun) joinStoredVoters(a advice) string {
+	n := r.named(a.match[2])
+	original := n.file
+	var file quorum.Config
+	for id := range strings.FieldsSeq(a.match[1]) {
+		file.Voters = append(file.Voters, r.named(id).id)
+	}
+	if a.match[3] != "" {
+		file.Observers = []wire.ServerID{n.id}
+	}
+	var restoreLines func()
+	restoreLines = func() {
+		if !n.serving {
+			r.w.after(pollInterval, restoreLines)
+			return
+		}
+		r.restart("restore the lines", []*node{n}, func(n *node) { n.file = original })
+		r.lastChange = r.w.now
+	}
+	r.lastFailure = r.w.now + remedyTime // the run must not end before the lines are restored
+	r.w.after(pollInterval, restoreLines)
+	return r.restart("give the stored voters", []*node{n}, func(n *node) { n.file = file })
 }
 
 // restart stops servers, changes them, and starts them. It returns a description of that, or "" if there are no servers.

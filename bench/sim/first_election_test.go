@@ -5,6 +5,7 @@ import (
 	"iter"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -290,5 +291,22 @@ func TestFirstElection_DemandsServiceOfOrdinaryStarts(t *testing.T) {
 	refused.byKind[olderClone].runs = peermsg.StandaloneRuns{}.Begin(0, 1)
 	if c.run(0, &refused, NoPlantedBug, nil) == nil {
 		t.Error("the check accepts the refusal of every clone")
+	}
+}
+
+// Server 0 is still the only voter when the operator restores its backup on server 2, which it then refuses for its voters.
+func TestFirstElection_AdviceLinksARestoredServerToAGrowingOne(t *testing.T) {
+	sets, err := diskSets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := firstElection{provenance: fromBackup, disks: []diskKind{emptyDisk, bootedClone, recoveredDisk}, lateStarts: 0b100,
+		failure: serverFailure{kind: permanentLoss, step: 1, server: 0}}
+	var isFollowed bool
+	err = c.run(266313, &sets[c.provenance], NoPlantedBug, func(line string) {
+		isFollowed = isFollowed || strings.Contains(line, "REMEDY: give the stored voters")
+	})
+	if err != nil || !isFollowed {
+		t.Errorf("error %v; the advice on stored voters was followed: %t", err, isFollowed)
 	}
 }

@@ -2,6 +2,7 @@ package handshake
 
 import (
 	"fmt"
+	"slices"
 
 	"troupe/wire/peermsg"
 )
@@ -25,5 +26,11 @@ func ExplainStoredVoters(a, b peermsg.Hello) error {
 	if a.SplitBrainInfo != nil && a.SplitBrainInfo.LastZxid == 0 {
 		return fmt.Errorf("%s. It is empty: stop server %d, run 'troupe ensemble recover' on it, and start it", cause, a.Server)
 	}
-	return fmt.Errorf("%s. Give server %d the lines of those voters, and edit them once it serves", cause, b.Server)
+	// Without a line of its own, the server would not start, or would run standalone.
+	own := ""
+	if !slices.Contains(stored.Voters, b.Server) {
+		own = " and its own line with ':observer'"
+	}
+	return fmt.Errorf("%s. Give server %d the lines of those voters%s, and restart it. Once it serves, restore its lines, and restart it again",
+		cause, b.Server, own)
 }

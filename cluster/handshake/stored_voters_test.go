@@ -18,7 +18,7 @@ func TestCheckQuorumRule_DoesNotAskForLinesThatTheServersHave(t *testing.T) {
 		want  string
 	}{
 		"an empty server":    {lines: lines, want: "stop server 3, run 'troupe ensemble recover' on it"},
-		"a server with data": {lines: lines, last: 9, want: "Give server 2 the lines of those voters"},
+		"a server with data": {lines: lines, last: 9, want: "Give server 2 the lines of those voters and its own line with ':observer'"},
 		"another file":       {lines: "server.1=a:2888:3888\n" + lines, want: "count votes differently"},
 	} {
 		added := peermsg.Hello{Server: 3, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2}, {ID: 3}},
