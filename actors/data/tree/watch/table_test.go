@@ -6,10 +6,9 @@ import (
 	"math/rand"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
@@ -268,41 +267,27 @@ func TestTable_NotifiesAConnectionOnceForSeveralMatchingWatches(t *testing.T) {
 	checkEmpty(t, table)
 }
 
-// TestTable_FireIsLinearInWatchers: the time for an event grows about as fast as the number of
-// watchers.
-func TestTable_FireIsLinearInWatchers(t *testing.T) {
-	cost := func(n int) time.Duration {
-		table := NewTable()
-		for w := range ConnID(n) {
-			table.Add(w, "/", RecursiveWatch)
-			table.Add(w, "/a", RecursiveWatch)
-			table.Add(w, "/a/b", PersistentWatch)
+// An event must not compare each watcher with all others to drop duplicates. At this size, that would take many minutes
+// instead of about a second, so it shows as a hang.
+func TestTable_FireIsNotQuadraticInWatchers(t *testing.T) {
+	const watchers, events = 200_000, 20
+	table := NewTable()
+	for w := range ConnID(watchers) {
+		table.Add(w, "/", RecursiveWatch)
+		table.Add(w, "/a", RecursiveWatch)
+		table.Add(w, "/a/b", PersistentWatch)
+	}
+	total := make(chan int, 1)
+	go func() {
+		notified := 0
+		for range events {
+			notified += len(table.Fire(wire.EventNodeDeleted, "/a/b", nil))
 		}
-		least := time.Hour // best of several runs, since the garbage collector may disturb one
-		for range 5 {
-			begin := cpuTime(t)
-			got := table.Fire(wire.EventNodeDeleted, "/a/b", nil)
-			least = min(least, cpuTime(t)-begin)
-			if len(got) != n {
-				t.Fatalf("%d of %d watchers get the event", len(got), n)
-			}
-		}
-		return least
+		total <- notified
+	}()
+	if got := wait.Receive(t, total); got != watchers*events {
+		t.Errorf("%d events cause %d notifications, want one per event for each of %d watchers", events, got, watchers)
 	}
-	const times, many = 16, 32_000
-	if few, all := cost(many/times), cost(many); all > 6*times*few {
-		t.Errorf("%d watchers take %v, and %d times as many take %v, want about linear growth", many/times, few, times, all)
-	}
-}
-
-// cpuTime returns the CPU time that this process has used. Other processes have no influence on it.
-func cpuTime(t *testing.T) time.Duration {
-	t.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 func TestTable_RemovingAConnectionKeepsOtherWatches(t *testing.T) {

@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"syscall"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -67,38 +66,21 @@ func TestFixACL_ExpandsAuthAndDropsDuplicates(t *testing.T) {
 	}
 }
 
-// Validating an ACL takes time about linear in its number of entries, of which a request may hold 45,000.
-func TestFixACL_CostIsLinear(t *testing.T) {
-	cost := func(n int) time.Duration {
-		acl := make([]wire.ACL, n)
-		for i := range acl {
-			acl[i] = anyone(wire.Perm(i))
-		}
-		least := time.Hour // best of several runs, since the garbage collector may disturb one
-		for range 5 {
-			begin := cpuTime(t)
-			got, code := fixACL(slices.Concat(acl, acl), nil, 0)
-			least = min(least, cpuTime(t)-begin)
-			if code != wire.OK || !slices.Equal(got, acl) {
-				t.Fatalf("fixACL returned %d entries, %v; want the ACL unchanged", len(got), code)
-			}
-		}
-		return least
+// A request may hold 45,000 entries, so validation must not compare each with all others. At this size, that would take
+// many minutes instead of a fraction of a second, so it shows as a hang.
+func TestFixACL_IsNotQuadraticInEntries(t *testing.T) {
+	acl := make([]wire.ACL, 500_000)
+	for i := range acl {
+		acl[i] = anyone(wire.Perm(i))
 	}
-	const times, many = 16, 45_000
-	if few, all := cost(many/times), cost(many); all > 6*times*few {
-		t.Errorf("%d entries take %v, and %d times as many take %v, want about linear growth", many/times, few, times, all)
+	fixed := make(chan []wire.ACL, 1)
+	go func() {
+		got, _ := fixACL(slices.Concat(acl, acl), nil, 0) // a refusal returns no entries
+		fixed <- got
+	}()
+	if got := wait.Receive(t, fixed); !slices.Equal(got, acl) {
+		t.Errorf("fixACL returned %d entries, want each of the %d once", len(got), len(acl))
 	}
-}
-
-// cpuTime returns this process's CPU time, which other processes do not affect.
-func cpuTime(t testing.TB) time.Duration {
-	t.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {

@@ -6,7 +6,9 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"runtime/metrics"
+	"syscall"
 	"testing"
+	"time"
 
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -72,6 +74,16 @@ func heap() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapInuse
+}
+
+// cpuTime returns this process's CPU time.
+func cpuTime(b *testing.B) time.Duration {
+	b.Helper()
+	var u syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // gcCPUTime returns the CPU time of the garbage collector, and that of the whole process.
