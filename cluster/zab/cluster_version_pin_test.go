@@ -92,6 +92,16 @@ func TestHold_NewEnsembleIsNotPinnedAtTheFirstVersion(t *testing.T) {
 	}
 }
 
+// Imported records have the first version. Server 2 is too old for the ensemble to get the bootstrap mark.
+func TestHold_ImportedEnsembleIsNotPinnedAtTheFirstVersion(t *testing.T) {
+	const older = schema.ClusterVersionOfNewEnsembles - 1
+	p := history(5, 5)
+	p.LogIntact = false
+	p.Imported = true
+	r := bootstrapWith(t, p, older, func(l *Leader) { l.o.PinClusterVersion = true })
+	wantEqual(t, "cluster version", r.proposes(), older)
+}
+
 func TestHold_RestoredEnsembleIsNotPinnedAtTheFirstVersion(t *testing.T) {
 	for from, want := range map[uint8]uint8{schema.ClusterVersionFirst: schema.ClusterVersionOfPreviousRelease, 6: 6} {
 		p := history(5, 5)

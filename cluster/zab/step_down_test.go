@@ -56,6 +56,15 @@ func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
 	wantEffect[RoleEnded](t, r.step(Tick{7*time.Second + 1}).out, true)
 }
 
+// A write that no quorum has logged yet waits for all disks, so another leader would not help it.
+func TestLeader_WritesAwaitItsLogOnlyWhileTheQuorumIsAhead(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	r := servingThree(t, schema.MaxClusterVersion).withoutMemory().step(submit(1)).step(Flush{})
+	wantEqual(t, "before any disk has the write", r.l.pipeline.writesAwaitOwnLog(), false)
+	wantEqual(t, "once the followers have it", r.acks(z, 2, 3).l.pipeline.writesAwaitOwnLog(), true)
+	wantEqual(t, "once the leader has it too", r.step(Logged{z}).l.pipeline.writesAwaitOwnLog(), false)
+}
+
 func TestLeader_WithASlowDiskChoosesTheQuickestVoter(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	for quick, slow := range map[wire.ServerID]wire.ServerID{2: 3, 3: 2} {
