@@ -3,7 +3,9 @@ package handshake
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"troupe/cluster/quorum"
 	"troupe/wire/peermsg"
 )
 
@@ -26,11 +28,22 @@ func ExplainStoredVoters(a, b peermsg.Hello) error {
 	if a.SplitBrainInfo != nil && a.SplitBrainInfo.LastZxid == 0 {
 		return fmt.Errorf("%s. It is empty: stop server %d, run 'troupe ensemble recover' on it, and start it", cause, a.Server)
 	}
+	return fmt.Errorf("%s. %s, and restart it. Once it serves, restore its lines, and restart it again", cause, editToMatch(stored, b))
+}
+
+// editToMatch says how a server's file must change for it to count by the stored voters.
+func editToMatch(stored quorum.Config, server peermsg.Hello) string {
+	edit := fmt.Sprintf("Give server %d the lines of those voters", server.Server)
 	// Without a line of its own, the server would not start, or would run standalone.
-	own := ""
-	if !slices.Contains(stored.Voters, b.Server) {
-		own = " and its own line with ':observer'"
+	if !slices.Contains(stored.Voters, server.Server) {
+		edit += " and its own line with ':observer'"
 	}
-	return fmt.Errorf("%s. Give server %d the lines of those voters%s, and restart it. Once it serves, restore its lines, and restart it again",
-		cause, b.Server, own)
+	file, _ := FileOf(server) // an unknown file has no groups
+	switch {
+	case stored.Groups.IsHierarchical():
+		edit += ", replace its group.N and weight.N lines by " + strings.Join(strings.Fields(stored.Groups.String(stored.Voters)), " ")
+	case file.Config.Groups.IsHierarchical():
+		edit += ", remove its group.N and weight.N lines"
+	}
+	return edit
 }
