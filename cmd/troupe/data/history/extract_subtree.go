@@ -1,6 +1,7 @@
 package history
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -86,7 +87,7 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 		slices.SortFunc(result.Unproven, compareUnproven)
 		extraction.AddGap(fmt.Sprintf("the results of the requests up to the server's checkpoint at %v are unknown", result.Checkpoint))
 	case q.LiveZxid == 0 || last < q.LiveZxid:
-		extraction.AddGap(fmt.Sprintf("the log ends at %v, and may lack the ensemble's latest transactions", last))
+		extraction.AddGap(fmt.Sprintf("the log ends at %v, and may lack the ensemble's latest transactions", max(last, l.trimmed)))
 	}
 	return result, nil
 }
@@ -109,6 +110,11 @@ func (l *serverLog) resolve(target wire.Zxid, byTime bool) (zxid wire.Zxid, at t
 	endsEarlier := !passed && (byTime || zxid != target)
 	switch {
 	case err != nil:
+	case beginsLater && zxid == 0 && at.IsZero():
+		err = errors.New("the server's log is empty: restore from a backup, or from another server's log")
+	case beginsLater && at.IsZero(): // as in a copy of imported data
+		err = fmt.Errorf("the server's log has no write to restore by time, and none before its checkpoint: restore the checkpoint "+
+			"with --zxid %v, or use a backup or another server's log", l.trimmed)
 	case beginsLater:
 		err = fmt.Errorf("the server's log begins after the restore point, at %s (after zxid %v): restore from a backup, or from another server's log",
 			at.Local().Format(time.RFC3339), l.trimmed)
