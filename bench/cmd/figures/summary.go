@@ -74,6 +74,6 @@ func summarizeCost(b *report.Document, name string, c costComparison) {
 }
 
 func summarizeFootprint(b *report.Document, r *load.Report) {
-	summarizeCost(b, fmt.Sprintf("memory of a server with %s znodes, MiB", humanize.Comma(int64(r.Footprint.Znodes))),
+	summarizeCost(b, fmt.Sprintf("memory of a restarted server with %s znodes, MiB", humanize.Comma(int64(r.Footprint.Znodes))),
 		compareFootprint(r.Footprint, func(t *load.TargetFootprint) float64 { return mebibytes(t.RestartedRSS) }))
 }
