@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -158,12 +159,23 @@ func (s *site) start(name string, number int, root string) error {
 func (s *site) initOf(machine string) string {
 	boots, _ := fs.Glob(os.DirFS(s.cgroup), machine+"/*/payload/init.scope/cgroup.procs") // the pattern is valid
 	for _, file := range slices.Backward(boots) {
-		if pids, err := os.ReadFile(filepath.Join(s.cgroup, file)); err == nil && len(strings.Fields(string(pids))) == 1 {
-			return strings.TrimSpace(string(pids))
+		pids, _ := os.ReadFile(filepath.Join(s.cgroup, file)) // the cgroup of a boot that has ended may be gone
+		for pid := range strings.FieldsSeq(string(pids)) {
+			if isInit(pid) {
+				return pid
+			}
 		}
 	}
 	return ""
 }
+
+// isInit reports whether a process is the first of its PID namespace. The children of systemd begin in its cgroup, too.
+func isInit(pid string) bool {
+	status, err := os.ReadFile("/proc/" + pid + "/status")
+	return err == nil && firstInNamespace.Match(status)
+}
+
+var firstInNamespace = regexp.MustCompile(`(?m)^NSpid:.*\t1$`)
 
 // awaitBoot waits until a machine is up, with another systemd process than the given one.
 func (s *site) awaitBoot(machine, before string) {
@@ -268,5 +280,17 @@ func (s *site) installPrograms(machines ...string) {
 	s.share(servertest.TroupeBinary(s.t), "bin/troupe")
 	for _, machine := range machines {
 		s.run(machine, "ln -s /mnt/bin/* /usr/local/bin/; mkdir /etc/troupe")
+	}
+}
+
+// A process that systemd has forked stays in systemd's cgroup for a moment, such as whenever a unit restarts.
+func TestSite_ReachesAMachineWhoseSystemdHasForked(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, admin)
+	before := s.initOf(admin)
+	s.run(admin, "systemd-run --unit=forked sleep infinity; systemctl show --value -p MainPID forked >/sys/fs/cgroup/init.scope/cgroup.procs")
+	s.run(admin, "test $(wc -l </sys/fs/cgroup/init.scope/cgroup.procs) -gt 1")
+	if got := s.initOf(admin); got != before {
+		t.Errorf("systemd is process %q, want %q", got, before)
 	}
 }
