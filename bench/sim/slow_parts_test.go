@@ -18,6 +18,13 @@ func TestSim_SlowGatewayMissesALeader(t *testing.T) {
 
 func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, SlowLinks, 20) }
 
+// The leader proposes a value of 1 MB just before it steps down, and its Leave must not wait behind that.
+func TestSim_SlowLeaderProposesALargeWriteAtItsEnd(t *testing.T) {
+	if _, err := Run(Options{Seed: 991225844, Scenario: SlowLinks}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestSim_LeaderStaysAndUsesTheBandwidthOfEqualLinks(t *testing.T) { runScenario(t, EqualLinks, 20) }
 
 func TestSim_LeaderChangesAtMostOncePerSlowVoter(t *testing.T) { runScenario(t, SlowVoters, 24) }

@@ -117,6 +117,15 @@ func dismiss(n *learner, leave *peermsg.Leave, out []Effect) []Effect {
 	return out
 }
 
+// predictDelays raises each link's delay to the time that its unacknowledged proposals need at the rate of the slow links.
+// The leader may have proposed a large write so recently that no heartbeat has waited behind it yet.
+func (l *Leader) predictDelays() {
+	rate := time.Duration(max(l.bestLinkRate(), 1))
+	for _, n := range l.learners {
+		n.link.Delay = max(n.link.Delay, time.Duration(n.unackedBytes)*time.Second/rate)
+	}
+}
+
 // linksStarveQuorum reports whether every quorum needs a learner whose link is slow.
 func (l *Leader) linksStarveQuorum() bool {
 	return l.phase >= synchronizing && !l.hasQuorum(true, func(n *learner) bool { return n.link.Delay < slowLinkDelay })

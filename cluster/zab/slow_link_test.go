@@ -78,6 +78,20 @@ func TestLeader_StepsDownForOneFollowersWritesOnlyIfItsOwnPortIsSlow(t *testing.
 	}
 }
 
+// Server 2's large write has only just reached the leader, so the link to server 3 shows no delay yet.
+func TestLeader_ResetsALinkThatALargeProposalHasJustEntered(t *testing.T) {
+	const rate = 64_000
+	for bytes, want := range map[int]bool{rate: true, rate / 2: false} {
+		r := servingThree(t, schema.MaxClusterVersion)
+		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: rate}}).step(Tick{})
+		r.step(Submit{NowMillis: 1, Requests: []schema.Record{{Op: wire.OpSetData, Body: make([]byte, bytes)}}}).step(Flush{})
+		wantEffect[RoleEnded](t, r.step(LinksProbed{From: 3, Reached: []wire.ServerID{2}}).out, true)
+		if isReset := slices.Contains(r.out, Effect(ResetLink{3})); isReset != want {
+			t.Errorf("after a write of %d bytes, the link to server 3 is reset: %t, want %t", bytes, isReset, want)
+		}
+	}
+}
+
 func TestLeader_WaitsForLinksThatAreAllSlow(t *testing.T) {
 	r := withWriteInFlight(t)
 	if ended := backlogUntil[RoleEnded](r, time.Minute, 10_000, 2, 3); ended != nil || len(r.l.learners) != 3 {

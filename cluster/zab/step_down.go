@@ -64,5 +64,8 @@ func (l *Leader) stepDownIfDue(out []Effect) []Effect {
 	if d.successor != nil {
 		return l.transferTo(d.successor.id, d.cause, out)
 	}
+	if d.cause == peermsg.LeaveSlowLinks {
+		l.predictDelays()
+	}
 	return l.end(RoleEnded{Cause: d.cause, Reason: d.reason}, out)
 }
