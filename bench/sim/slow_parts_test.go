@@ -16,6 +16,13 @@ func TestSim_SlowGatewayMissesALeader(t *testing.T) {
 	}
 }
 
+// A client reconnects while its old connection resubmits the upgrade of its local session.
+func TestSim_ReconnectMeetsAResubmittedUpgrade(t *testing.T) {
+	if _, err := Run(Options{Seed: 991225261, Scenario: SlowParts}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, SlowLinks, 20) }
 
 // The leader proposes a value of 1 MB just before it steps down, and its Leave must not wait behind that.

@@ -71,8 +71,8 @@ type (
 	}
 	// RefuseSession tells a connection that its session is closed or closing.
 	RefuseSession struct{ Conn uint64 }
-	// Redirect makes a client try another server. This server has no leader, and the last leader may have upgraded the
-	// client's local session to a global one.
+	// Redirect makes a client try another server, because this one cannot tell whether the client's local session has
+	// become global: it has no leader, or the upgrade is in flight.
 	Redirect struct{ Conn uint64 }
 	// SessionMoved closes the session's connection if its generation is lower than Generation.
 	SessionMoved struct {

@@ -48,6 +48,9 @@ func (l *Local) Admit(q *Admit, createLocal bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
 		l.remove(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
 	} else if upgrading && q.NotFoundAfterSync && bytes.Equal(s.Password, q.Password) {
+		if !l.interrupted[q.Session] {
+			return Redirect{q.Conn} // the previous connection has resubmitted the upgrade since that sync
+		}
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
 	}

@@ -89,6 +89,7 @@ func TestLocalSessions_ALostUpgradeIsResumedOnlyByItsOpenSession(t *testing.T) {
 		if c.meanwhile(l, a); l.Len() != 0 {
 			t.Errorf("%s has made the session local again", name)
 		}
+		l.noteRoleChange()
 		if got := resume(l, a, "right"); got != c.want {
 			t.Errorf("after %s: resumed = %t, want %t", name, got, c.want)
 		}

@@ -26,6 +26,7 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 		}
 	}
 	give(a)
+	l.noteRoleChange()
 	for name, q := range map[string]*Admit{
 		"the tree has not been asked again": {Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true},
 		"with another password":             {Session: id, TimeoutMillis: 1000, Password: []byte("b"), PasswordUnverified: true, NotFoundAfterSync: true},
@@ -47,6 +48,24 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 	}
 	if got := l.Admit(back, true, 3*time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
 		t.Errorf("after the timeout: answer = %+v with %d upgrading sessions, want RefuseSession and none", got, len(l.upgrading))
+	}
+}
+
+// The client reconnects after an election. While its new connection syncs, the old one resubmits the lost upgrade, which then
+// commits. As a local session it would send the leader no heartbeats, and expire with its ephemeral znodes.
+func TestLocal_SessionStaysGlobalIfItsUpgradeIsResubmittedDuringAReconnect(t *testing.T) {
+	l, a := upgradingSession()
+	l.noteRoleChange()
+	back := &Admit{Conn: 2, Session: a.Session, TimeoutMillis: 1000, Password: []byte("right"), PasswordUnverified: true}
+	if got := l.Admit(back, true, 0); got != (RefuseSession{2}) {
+		t.Fatalf("before the sync: answer = %+v, want RefuseSession", got)
+	}
+	if n := len(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}})); n != 2 {
+		t.Fatalf("%d records are resubmitted, want the upgrade and the create", n)
+	}
+	back.NotFoundAfterSync = true
+	if got := l.Admit(back, true, 0); got != (Redirect{2}) || l.Len() != 0 {
+		t.Errorf("after the sync: answer = %+v with %d local sessions, want Redirect and none", got, l.Len())
 	}
 }
 

@@ -14,12 +14,15 @@ func (c *Conn) onVerifiedReadOnly(v *responder.ConnectResult, do []Effect) []Eff
 	return c.requestSession(true, do)
 }
 
-// OnRedirectToOtherServer disconnects a client of a read-only server whose session may have become global.
+// OnRedirectToOtherServer disconnects a client whose local session may have become global.
 func (c *Conn) OnRedirectToOtherServer(do []Effect) []Effect {
-	if c.state != OpeningSession {
-		return do
+	switch c.state {
+	case OpeningSession:
+		return c.stop(closeWithReason(GlobalSessionInReadOnlyMode, "session", c.connectRequest.Session.String()), do)
+	case ReclaimingLocalSession: // the upgrade was lost with a leader, and is in flight again
+		return c.stop(closeWithReason(LostLeader), do)
 	}
-	return c.stop(closeWithReason(GlobalSessionInReadOnlyMode, "session", c.connectRequest.Session.String()), do)
+	return do
 }
 
 // closeLocal closes a session that only this server knows.

@@ -67,6 +67,16 @@ func TestConn_ReclaimsALocalSessionOnlyWithItsPassword(t *testing.T) {
 	r.expect("session 7 for 2000 ms", "sync 0")
 }
 
+func TestConn_LetsAClientRetryWhoseUpgradeIsInFlight(t *testing.T) {
+	notFound := &responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}
+	r := resuming(t, ServeAll)
+	r.OnSessionVerified(notFound, nil)
+	r.OnSessionRefused(nil)
+	r.OnSessionVerified(notFound, nil)
+	r.do = r.OnRedirectToOtherServer(nil)
+	r.expect("stop: this server has lost its leader")
+}
+
 func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
 	for version, want := range map[uint8]schema.RecordFlags{schema.ClusterVersionKeeperOps - 1: 0, schema.ClusterVersionKeeperOps: schema.FlagKeeperClient} {
 		r := resuming(t, ServeAll)

@@ -13,8 +13,7 @@ type (
 	// SessionGone tells a connection that its session has ended or is being closed, although this server's tree may
 	// still contain the session.
 	SessionGone struct{}
-	// Redirect tells a connection that its client must try another server: only a leader can validate the session, and
-	// this server has none.
+	// Redirect tells a connection that its client must try another server, because this one cannot validate the session now.
 	Redirect struct{ Conn watch.ConnID }
 )
 
