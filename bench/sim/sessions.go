@@ -216,7 +216,15 @@ func (n *node) syncPoint(f zab.SyncPoint) {
 	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
 		n.w.o.PlantedBug.alterResumeReply(n, id, effects[len(effects)-1])
 		n.noteResumed(id, effects)
-		n.w.history.onTimeoutGranted(n, id, timeout)
+		if !isRefusal(effects[len(effects)-1]) {
+			n.w.history.onTimeoutGranted(n, id, timeout)
+		}
 	}
 	n.performSessionEffects(effects)
+}
+
+// isRefusal reports whether f tells a server that its client's session has ended.
+func isRefusal(f sessions.Effect) bool {
+	reply, ok := f.(sessions.Send).Message.(*peermsg.OpenSessionReply)
+	return ok && reply.Session == 0
 }

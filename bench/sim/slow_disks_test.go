@@ -35,6 +35,8 @@ func TestChecks_AcceptRareCorrectRuns(t *testing.T) {
 		"a standalone server's seed draws no writer":    {Seed: 988073689, Scenario: StandaloneGrows},
 		"a follower lags when the log is trimmed":       {Seed: 988073664, Scenario: StandaloneGrows},
 		"only the wiped servers have accepted an epoch": {Seed: 988073642, Scenario: MajorityWiped},
+		"an expired client asks for a longer timeout":   {Seed: 991227186, Scenario: SlowParts},
+		"a session expires in three epochs in a row":    {Seed: 991227282, Scenario: SlowParts},
 	} {
 		if _, err := Run(o); err != nil {
 			t.Errorf("%s: %v", name, err)
