@@ -91,7 +91,7 @@ func (n *node) submit(by *sessions.Clients, requests []schema.Record) {
 	id, closes := requests[0].Session, requests[len(requests)-1].Op == wire.OpCloseSession
 	requests = by.FilterWrites(requests)
 	if n.localSessions != nil && !n.isLocal(id) && (len(requests) == 0 || closes) {
-		n.w.locals.onClosed(id)
+		n.w.locals.onClosed(n, id)
 	}
 	if len(requests) > 0 {
 		n.sendToLeader(&peermsg.SubmitRequest{JoinAttemptID: n.joinAttempt, Requests: requests})
@@ -197,9 +197,9 @@ func (l localSessionModel) onCommitted(w *world, r *schema.Record, out znode.Out
 	s.cxid = r.Cxid
 }
 
-// onClosed notes that a client has closed its session.
-func (l localSessionModel) onClosed(id wire.SessionID) {
-	if s := l[id]; s != nil {
+// onClosed notes that a client has closed its session at server n. Only the session's own server can close it.
+func (l localSessionModel) onClosed(n *node, id wire.SessionID) {
+	if s := l[id]; s != nil && s.node == n {
 		s.ended = true
 	}
 }

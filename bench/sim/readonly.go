@@ -89,7 +89,7 @@ func (c *conn) serveReadOnly(f connection.Effect) {
 	case *sessions.Submit:
 		n.reader.Submit(f)
 		if id := f.Requests[0].Session; !n.isLocal(id) {
-			n.w.locals.onClosed(id)
+			n.w.locals.onClosed(n, id)
 		}
 	default:
 		n.w.fail(RequestSemantics, "%v is read-only, but a connection requests %T", n, f)

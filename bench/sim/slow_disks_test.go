@@ -37,6 +37,7 @@ func TestChecks_AcceptRareCorrectRuns(t *testing.T) {
 		"only the wiped servers have accepted an epoch": {Seed: 988073642, Scenario: MajorityWiped},
 		"an expired client asks for a longer timeout":   {Seed: 991227186, Scenario: SlowParts},
 		"a session expires in three epochs in a row":    {Seed: 991227282, Scenario: SlowParts},
+		"a notice about a local session is dropped":     {Seed: 991228181, Scenario: SlowParts},
 	} {
 		if _, err := Run(o); err != nil {
 			t.Errorf("%s: %v", name, err)
