@@ -23,6 +23,7 @@ const (
 	RecheckingExpiry                    // the leader reports the session expired, and the tree checks again
 	RetryingOpenSession                 // waiting for the leader's answer to a second request to resume the session
 	ReclaimingLocalSession              // checking whether a local session was being upgraded when the leader was lost
+	ConfirmingExpiry                    // the session is not local, and the tree checks whether its upgrade has committed meanwhile
 	Serving
 	ClientClosed // the client has closed the connection; its queued requests are still carried out
 	Ending       // the last request has been sent; waiting for the tree to confirm the session's end
@@ -166,7 +167,7 @@ func (c *Conn) validationRequest() responder.Connect {
 // session moves here. Only the leader knows whether the session is being expired.
 func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
-	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry:
+	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry && c.state != ConfirmingExpiry:
 		return do
 	case c.readOnly:
 		return c.onVerifiedReadOnly(v, do)
@@ -195,7 +196,7 @@ func (c *Conn) revalidate(as State, do []Effect) []Effect {
 // requestSession asks the leader to attach the connection to its session, or to create one. For a local session, which only this
 // server knows, the request carries the password, because the tree actor could not check it.
 func (c *Conn) requestSession(local bool, do []Effect) []Effect {
-	if c.state == RecheckingExpiry {
+	if c.state == RecheckingExpiry || c.state == ConfirmingExpiry {
 		c.state = RetryingOpenSession
 	} else {
 		c.state = OpeningSession
@@ -221,8 +222,10 @@ func (c *Conn) resumeLocalSession(do []Effect) []Effect {
 // applied that yet.
 func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
-	case c.readOnly && c.state == OpeningSession, c.state == ReclaimingLocalSession:
+	case c.readOnly && c.state == OpeningSession:
 		return c.replySessionExpired(SessionExpired, do)
+	case c.state == ReclaimingLocalSession:
+		return c.revalidate(ConfirmingExpiry, do)
 	case c.state == OpeningSession:
 		return c.revalidate(RecheckingExpiry, c.abandonLocalSession(do))
 	case c.state == RetryingOpenSession: // the session is being expired, and a retry will not help under this leader

@@ -79,5 +79,7 @@ func TestConn_ResumesLocalSession(t *testing.T) {
 	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
 	r.expect("recheck 7", "admit 7") // the upgrade may have been sent to a leader that was then lost
 	r.do = r.OnSessionRefused(r.do)
+	r.expect("recheck 7") // or it may just have committed
+	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, r.do)
 	r.expect("session 0 for 0 ms", "finish: the session has expired")
 }

@@ -77,6 +77,41 @@ func TestConn_LetsAClientRetryWhoseUpgradeIsInFlight(t *testing.T) {
 	r.expect("stop: this server has lost its leader")
 }
 
+// The upgrade commits after the tree's verdict, so the server's local sessions have forgotten the session when they are asked.
+func TestConn_AsksTheTreeAgainBeforeItReportsALocalSessionExpired(t *testing.T) {
+	notFound := &responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}
+	accepted := &responder.ConnectResult{ConnectVerdict: responder.Accepted}
+	refusedTwice := func() *harness {
+		r := resuming(t, ServeAll)
+		r.OnSessionVerified(notFound, nil)
+		r.OnSessionRefused(nil)
+		r.OnSessionVerified(notFound, nil)
+		do := r.OnSessionRefused(nil)
+		if _, ok := do[0].(*responder.Revalidate); !ok || len(do) != 1 {
+			t.Fatalf("effects = %+v, want only a Revalidate", do)
+		}
+		return r
+	}
+
+	r := refusedTwice()
+	if q := r.OnSessionVerified(accepted, nil)[0].(*sessions.Admit); q.PasswordUnverified {
+		t.Errorf("got %+v, want a request for a global session", q)
+	}
+	r.do = r.AttachSession(&responder.Attached{Session: 7, IsSole: true}, nil)
+	r.expect("session 7 for 2000 ms", "sync 0")
+
+	r = refusedTwice()
+	if a := r.OnSessionVerified(notFound, nil)[0].(*wire.ConnectResponse); a.Session != 0 || r.State() != Ended {
+		t.Errorf("a session that is nowhere: response = %+v in state %d, want an expiry", a, r.State())
+	}
+
+	r = refusedTwice()
+	r.OnSessionVerified(accepted, nil)
+	if do := r.OnSessionRefused(nil); r.State() != Ended {
+		t.Errorf("a session that the leader is expiring: effects = %+v, want the connection closed", do)
+	}
+}
+
 func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
 	for version, want := range map[uint8]schema.RecordFlags{schema.ClusterVersionKeeperOps - 1: 0, schema.ClusterVersionKeeperOps: schema.FlagKeeperClient} {
 		r := resuming(t, ServeAll)
