@@ -34,6 +34,7 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 	// Global sessions of this server, and local sessions of other servers, can start in the same millisecond. To keep
 	// their ids distinct, a local session id also has a marker bit, and 7 more bits of the server id.
 	a.table.next[top] = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | localMarker | uint64(self)>>8&0x7f<<8)
+	a.table.marker = localMarker
 	return &Local{LocalTable: a, upgrading: make(map[wire.SessionID]schema.Session), interrupted: make(map[wire.SessionID]bool)}
 }
 

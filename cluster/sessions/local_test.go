@@ -117,3 +117,17 @@ func TestLocalSessions_GetTheirFullTimeoutFromANewRole(t *testing.T) {
 		t.Errorf("the session expires %v after the change of role, want its timeout of %v", lasted, timeout)
 	}
 }
+
+// Other servers tell from the id alone that they must report a local session as abandoned.
+func TestLocalSessions_KeepTheirMarkerWhenTheCounterOverflows(t *testing.T) {
+	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
+	var last wire.SessionID
+	for i := range 3 * localMarker {
+		id := l.Admit(&Admit{TimeoutMillis: 1000}, true, 0).(Attach).Session
+		if !MayBeLocal(id) || id <= last {
+			t.Fatalf("session %d has the id %v after %v, want a higher one with the marker", i, id, last)
+		}
+		l.remove(id)
+		last = id
+	}
+}

@@ -41,6 +41,7 @@ type Table struct {
 	generations    map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
 	lastGeneration schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
 	next           map[uint8]wire.SessionID                    // the next session id for each server id byte
+	marker         wire.SessionID                              // the bits that every new session id has
 
 	attachments    map[wire.SessionID]attachment
 	justExpired    map[wire.SessionID]Expired // the sessions that removeEnded has last removed
@@ -114,9 +115,9 @@ func (t *Table) newSessionID(at wire.ServerID, wall int64) wire.SessionID {
 		id = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | uint64(t.lastGeneration)>>32&0xff<<8)
 	}
 	for t.tracker.Has(id) || id == 0 || id == math.MinInt64 { // 0 means no session, and MinInt64 is the ephemeralOwner of containers
-		id++
+		id = (id + 1) | t.marker
 	}
-	t.next[top] = id + 1
+	t.next[top] = (id + 1) | t.marker
 	return id
 }
 
