@@ -83,9 +83,8 @@ func TestLink_UrgentMessagesOvertakeABacklogInOrder(t *testing.T) {
 			}
 			sender.send(1, &role.Send{Messages: []peermsg.Parts{{urgent[2]}}, Urgent: []peermsg.Parts{{urgent[2]}}})
 			got = append(got, receive(t, "a copy", receiver.links[2].got))
-			if sender.net.Backlog(1).Delay == 0 {
-				t.Error("the link reports no backlog")
-			}
+			// On a busy machine, the late confirmation of an earlier heartbeat starts the copies before this backlog shows.
+			wait.Until(t, "the link reports a backlog", func() bool { return sender.net.Backlog(1).Delay > 0 })
 			throttled.Store(false)
 			for range 4 {
 				got = append(got, receive(t, "an original", receiver.links[2].got))
