@@ -13,7 +13,9 @@ import (
 	"troupe/cmd/troupe/commands/diagnosecmd"
 	"troupe/cmd/troupe/commands/ensemblecmd"
 	"troupe/cmd/troupe/commands/helpcmd"
+	"troupe/cmd/troupe/commands/migratecmd"
 	"troupe/cmd/troupe/commands/recipecmd"
+	"troupe/cmd/troupe/commands/repaircmd"
 	"troupe/cmd/troupe/commands/servercmd"
 	"troupe/cmd/troupe/commands/testcmd"
 	"troupe/cmd/troupe/commands/znodecmd"
@@ -45,7 +47,7 @@ func newRoot() *cobra.Command {
 	commands.AddGroup(root, "Run a server:", append(servercmd.Commands(newBinary()), ensemblecmd.New())...)
 	commands.AddGroup(root, "Coordinate programs:", recipecmd.Commands()...)
 	commands.AddGroup(root, "Work with znodes:", slices.Insert(znodecmd.Commands(), 0, cli.New())...)
-	commands.AddGroup(root, "Back up, repair and migrate:", backupcmd.Commands()...)
+	commands.AddGroup(root, "Back up, repair and migrate:", slices.Concat(backupcmd.Commands(), repaircmd.Commands(), migratecmd.Commands())...)
 	commands.AddGroup(root, "Diagnose:", diagnosecmd.Commands()...)
 	commands.AddGroup(root, "Test and measure:", testcmd.Commands()...)
 	commands.AddGroup(root, groupOther, helpcmd.Commands()...)

@@ -1,4 +1,5 @@
-package backupcmd
+// Package repaircmd has the command that repairs a server's damaged data files.
+package repaircmd
 
 import (
 	"context"
@@ -55,6 +56,9 @@ type repairResult struct {
 	Lost       string `json:"lost,omitempty"` // describes the discarded writes
 	DamagedDir string `json:"damaged_files,omitempty"`
 }
+
+// Commands returns the commands, in the order of 'troupe --help'.
+func Commands() []*cobra.Command { return []*cobra.Command{newRepair()} }
 
 func newRepair() *cobra.Command {
 	var c target.ConfigFile

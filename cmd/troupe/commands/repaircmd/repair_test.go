@@ -1,4 +1,4 @@
-package backupcmd
+package repaircmd
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package backupcmd
+package migratecmd
 
 import (
 	"bytes"

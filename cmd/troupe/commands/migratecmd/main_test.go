@@ -1,0 +1,9 @@
+package migratecmd
+
+import (
+	"testing"
+
+	"troupe/cmd/troupe/commands/cmdtest"
+)
+
+func TestMain(m *testing.M) { cmdtest.Main(m) }
