@@ -12,18 +12,20 @@ const (
 	// between are 0.
 	ttlOwner uint64 = 0xff << 56
 	ttlMask  uint64 = 1<<40 - 1
-	// ZooKeeper 3.5.3 marked TTL nodes with only the top bit. Session ids from server 128 have the same top byte, but
-	// also a timestamp in the bits above the TTL.
+	// ZooKeeper 3.5.3 marked TTL nodes with only the top bit.
 	earlyTTLOwner uint64 = 1 << 63
 )
 
-// kindOf decodes a znode's ephemeralOwner into its kind and its owning session. For a TTL node, the second result is
-// its time to live in milliseconds.
-func kindOf(ephemeralOwner int64) (kind wire.NodeKind, owner int64) {
+// kindOf decodes the ephemeralOwner in a snapshot into a kind, and a session or a TTL in milliseconds. The bits alone do not
+// tell: a session id is the server's id and the machine's uptime, so those of the servers 128 and 255 look like a TTL if
+// ZooKeeper has started within 4.6 hours of the boot.
+func kindOf(ephemeralOwner int64, sessions map[wire.SessionID]bool) (kind wire.NodeKind, owner int64) {
 	u := uint64(ephemeralOwner)
 	switch {
 	case u == 0:
 		return wire.Persistent, 0
+	case sessions[wire.SessionID(ephemeralOwner)]:
+		return wire.Ephemeral, ephemeralOwner
 	case u == containerOwner:
 		return wire.Container, 0
 	case u&^ttlMask == ttlOwner, u&^ttlMask == earlyTTLOwner:
@@ -44,10 +46,4 @@ func ownerOf(z *schema.Znode) int64 {
 		return z.OwnerOrTTL
 	}
 	return 0
-}
-
-// isLegacyTTLOwner reports whether an ephemeralOwner is that of a TTL node in the form of 3.5.3.
-func isLegacyTTLOwner(ephemeralOwner int64) bool {
-	u := uint64(ephemeralOwner)
-	return u != containerOwner && u&^ttlMask == earlyTTLOwner
 }

@@ -50,10 +50,12 @@ func FuzzTxn(f *testing.F) {
 		tree := newPlainTree()
 		tree.Insert("/a", &schema.Znode{ACL: &wire.ReadACL})
 		r := newReplay(tree)
-		r.digest = digestOf(tree)
+		for path, z := range tree.nodes {
+			r.digest.Add(path, z)
+		}
 		r.apply(txn)
-		if r.digest != digestOf(tree) {
-			t.Errorf("after %+v: incremental digest = %x, want the tree's %x", txn, r.digest, digestOf(tree))
+		if r.digest.utf8 != digestOf(tree) {
+			t.Errorf("after %+v: incremental digest = %x, want the tree's %x", txn, r.digest.utf8, digestOf(tree))
 		}
 	})
 }

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // LearnerStream reads what an Apache ZooKeeper leader sends to a learner: quorum packets, and a snapshot after a SNAP
@@ -41,10 +41,10 @@ const snapshotEndMarker = "BenWasHere"
 // FuzzySnapshot is a fuzzy snapshot received from ZooKeeper's leader. It is consistent only after all transactions before the
 // NEWLEADER packet were added.
 type FuzzySnapshot struct {
-	replay        *txnReplay
-	Zxid          wire.Zxid // the last transaction added
-	Nodes         int       // znodes in the snapshot as it was sent
-	firstMismatch wire.Zxid // first zxid at which the tree's digest differed from the leader's; 0 if none
+	replay   *txnReplay
+	Zxid     wire.Zxid // the last transaction added
+	Nodes    int       // znodes in the snapshot as it was sent
+	mismatch DigestMismatch
 }
 
 // ReadSnapshot reads the snapshot that follows a SNAP packet with the given zxid into the empty tree t. It calls the
@@ -75,24 +75,19 @@ func (s *FuzzySnapshot) ApplyTxn(txn []byte) error {
 	s.Zxid = t.Zxid
 	switch {
 	case !t.HasDigest:
-	case t.Digest == s.replay.digest:
-		s.firstMismatch = 0
-	case s.firstMismatch == 0:
-		s.firstMismatch = t.Zxid
+	case s.replay.digest.Matches(t.Digest): // until here, the snapshot may have been ahead
+		s.mismatch = DigestMismatch{}
+	default:
+		s.mismatch.Compare(t.Zxid, &s.replay.digest, t.Digest)
 	}
 	return nil
 }
 
 // Verify returns an error if the tree differs from the leader's. Call it once the copy is consistent.
 func (s *FuzzySnapshot) Verify() error {
-	if s.firstMismatch != 0 {
-		return fmt.Errorf("digest mismatch: after zxid %v this server's tree differs from the leader's", s.firstMismatch)
+	if s.mismatch.Zxid == 0 {
+		return nil
 	}
-	return nil
-}
-
-// DigestFunc returns a function that computes a znode's contribution to ZooKeeper's tree digest.
-func DigestFunc() func(path string, z *schema.Znode) uint64 {
-	s := new(digestCalculator)
-	return func(path string, z *schema.Znode) uint64 { return s.digest(path, z, ownerOf(z)) }
+	text := fmt.Sprintf("digest mismatch: after zxid %v this server's tree differs from the leader's. %s", s.mismatch.Zxid, s.mismatch.CharsetAdvice())
+	return errors.New(strings.TrimSuffix(text, ". "))
 }

@@ -31,10 +31,8 @@ type LoadResult struct {
 	NoLog             bool      // there is a snapshot, but no log
 	HasConfigNode     bool      // the data have /zookeeper/config, which ZooKeeper 3.4 lacks
 	RemovedEphemerals int       // ephemerals that were removed because their sessions had ended
-	// ComparedDigests counts the stored digests that were compared with the loaded tree. FirstDigestMismatch is the zxid of the
-	// first that differed, or 0.
-	ComparedDigests     int
-	FirstDigestMismatch wire.Zxid
+	ComparedDigests   int       // the stored digests that were compared with the loaded tree
+	DigestMismatch    DigestMismatch
 	// PathsWithoutACL are the paths of znodes whose ACL is missing in the files. No client may access them.
 	PathsWithoutACL []string
 }
@@ -82,7 +80,7 @@ func (l *loadState) loadSnapshot(begin func() Tree) error {
 	if len(l.files.snapshots) == 0 {
 		l.txnReplay = newReplay(begin())
 		for _, path := range []string{"/", "/zookeeper"} { // these exist in every tree, and count in its digest
-			l.digest += l.znodeDigest(path, l.tree.Lookup(path))
+			l.digest.Add(path, l.tree.Lookup(path))
 		}
 		return nil
 	}
@@ -250,9 +248,7 @@ func (l *loadState) compareDigest(t *Txn) {
 
 func (l *loadState) check(z wire.Zxid, digest uint64) {
 	l.result.ComparedDigests++
-	if digest != l.digest && l.result.FirstDigestMismatch == 0 {
-		l.result.FirstDigestMismatch = z
-	}
+	l.result.DigestMismatch.Compare(z, &l.digest, digest)
 }
 
 // endExpired deletes the ephemerals of closed sessions, as ZooKeeper does at its start.

@@ -39,7 +39,7 @@ func TestLoad_FuzzySnapshotPlusLogsReproducesTree(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.FirstDigestMismatch != 0 || len(l.PathsWithoutACL) > 0 || l.RemovedEphemerals > 0 {
+		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.DigestMismatch.Zxid != 0 || len(l.PathsWithoutACL) > 0 || l.RemovedEphemerals > 0 {
 			t.Errorf("seed %d: Load = %+v; want zxid %v, and no digest mismatch, missing ACL or removed ephemeral", seed, l, a.last)
 		}
 		sameTree(t, tree, a.tree, a.old)
@@ -109,7 +109,7 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 		for _, zeros := range []int{0, 100, 300 << 10} {
 			require.NoError(a, os.WriteFile(log, append(longer[:n:n], make([]byte, zeros)...), 0o600))
 			tree, l, err := a.load()
-			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstDigestMismatch != 0 {
+			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.DigestMismatch.Zxid != 0 {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
 			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornLogOffset != int64(len(whole)) {
@@ -215,7 +215,7 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 	for n := 0; n < len(whole); n += 1 + n/20 {
 		require.NoError(a, os.WriteFile(newest, whole[:n], 0o600))
 		tree, l, err := a.load()
-		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.FirstDigestMismatch != 0 {
+		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.DigestMismatch.Zxid != 0 {
 			t.Fatalf("snapshot cut to %d of %d bytes: Load = %+v, %v; want a fallback to the earlier snapshot", n, len(whole), l, err)
 		}
 		sameTree(t, tree, a.tree, false)
@@ -426,7 +426,7 @@ func TestKindOf_DecodesEphemeralOwner(t *testing.T) {
 		value int64
 	}{{0, wire.Persistent, 0}, {1 << 63, wire.Container, 0}, {0xff<<56 | 5000, wire.TTL, 5000}, {1<<63 | 5000, wire.TTL, 5000},
 		{0x100005295a90000, wire.Ephemeral, 0x100005295a90000}, {0x8001_8f00_0000_0001, wire.Ephemeral, -0x7ffe_70ff_ffff_ffff}} {
-		if kind, value := kindOf(int64(c.owner)); kind != c.kind || value != c.value {
+		if kind, value := kindOf(int64(c.owner), nil); kind != c.kind || value != c.value {
 			t.Errorf("kindOf(%x) = %v, %x; want %v, %x", c.owner, kind, value, c.kind, c.value)
 		}
 	}

@@ -16,5 +16,5 @@ type SnapshotInfo struct {
 func ReadSnapshot(in io.Reader, t Tree) (SnapshotInfo, error) {
 	r := newReplay(t)
 	found, _, err := r.load(in, func(int64, int) {})
-	return SnapshotInfo{found.fuzzyUntil, found.digest != 0 && found.digest == r.digest}, err
+	return SnapshotInfo{found.fuzzyUntil, found.digest != 0 && r.digest.Matches(found.digest)}, err
 }

@@ -31,8 +31,7 @@ type Tree interface {
 // snapshots are fuzzy.
 type txnReplay struct {
 	tree               Tree
-	digest             uint64
-	digestCalculator   digestCalculator
+	digest             TreeDigest
 	legacyOwners       map[string]int64    // ephemeralOwners in the encoding of 3.5.3, by path; digests use the raw value
 	missingACLs        map[string]struct{} // paths of znodes whose ACL is missing in the snapshot, until a transaction sets it
 	hasConfigNode      bool                // the snapshot has /zookeeper/config, which ZooKeeper 3.4 lacks
@@ -43,17 +42,16 @@ func newReplay(t Tree) *txnReplay {
 	return &txnReplay{tree: t, legacyOwners: make(map[string]int64), missingACLs: make(map[string]struct{})}
 }
 
-// znodeDigest returns a znode's part of the tree's digest.
-func (r *txnReplay) znodeDigest(path string, z *schema.Znode) uint64 {
+func (r *txnReplay) updateDigest(path string, z *schema.Znode, s sign) {
 	owner, ok := r.legacyOwners[path]
 	if !ok || z.Kind != wire.TTL {
 		owner = ownerOf(z)
 	}
-	return r.digestCalculator.digest(path, z, owner)
+	r.digest.update(path, z, owner, s)
 }
 
 func (r *txnReplay) insert(path string, z *schema.Znode) bool {
-	r.digest += r.znodeDigest(path, z)
+	r.updateDigest(path, z, added)
 	return r.tree.Insert(path, z)
 }
 
@@ -61,7 +59,8 @@ func (r *txnReplay) insert(path string, z *schema.Znode) bool {
 func (r *txnReplay) change(path string, z *schema.Znode, f func(*schema.Znode)) {
 	next := *z
 	f(&next)
-	r.digest += r.znodeDigest(path, &next) - r.znodeDigest(path, z)
+	r.updateDigest(path, z, removed)
+	r.updateDigest(path, &next, added)
 	r.tree.Replace(path, &next)
 }
 
@@ -154,12 +153,20 @@ func (r *txnReplay) create(op *Op, t *Txn) {
 			next.Pzxid = t.Zxid
 		})
 	}
-	if z := r.tree.Lookup(op.Path); z != nil { // the fuzzy snapshot already has the znode and its data, so set only its ACL
-		r.change(op.Path, z, func(next *schema.Znode) { next.ACL = r.acl(op.Path, op.ACL) })
+	z := &schema.Znode{Data: op.Data, Czxid: t.Zxid, Mzxid: t.Zxid, Pzxid: t.Zxid, Ctime: t.Time, Mtime: t.Time}
+	switch present := r.tree.Lookup(op.Path); {
+	case present == nil:
+	case present.Czxid == t.Zxid && present.Kind == wire.TTL && op.NodeKind == wire.Ephemeral:
+		// Its session began after the snapshot had listed the sessions, so its owner was taken for a TTL.
+		*z = *present
+		r.tree.RemoveSubtree(op.Path, r.onRemoved)
+	default: // the fuzzy snapshot already has the znode and its data, so set only its ACL
+		r.change(op.Path, present, func(next *schema.Znode) { next.ACL = r.acl(op.Path, op.ACL) })
 		return
 	}
-	z := &schema.Znode{Data: op.Data, ACL: r.acl(op.Path, op.ACL), Czxid: t.Zxid, Mzxid: t.Zxid, Pzxid: t.Zxid, Ctime: t.Time, Mtime: t.Time}
-	z.Kind, z.OwnerOrTTL = kindOf(op.EphemeralOwner)
+	z.ACL = r.acl(op.Path, op.ACL)
+	z.Kind = op.NodeKind
+	z.OwnerOrTTL = op.OwnerOrTTL
 	r.insert(op.Path, z)
 }
 
@@ -179,7 +186,7 @@ func (r *txnReplay) delete(path string, at wire.Zxid) {
 
 // onRemoved updates the digest and other bookkeeping for a znode that was removed.
 func (r *txnReplay) onRemoved(path string, z *schema.Znode) {
-	r.digest -= r.znodeDigest(path, z)
+	r.updateDigest(path, z, removed)
 	delete(r.legacyOwners, path)
 	delete(r.missingACLs, path)
 }

@@ -56,6 +56,7 @@ func (r *txnReplay) load(in io.Reader, progress func(offset int64, nodes int)) (
 
 // readContent reads sessions, ACLs and znodes.
 func (r *txnReplay) readContent(s *juteStream, progress func(offset int64, nodes int)) (nodes, sessions int) {
+	known := map[wire.SessionID]bool{}
 	for range s.count() {
 		id := s.int64()
 		timeout := s.int32()
@@ -63,6 +64,7 @@ func (r *txnReplay) readContent(s *juteStream, progress func(offset int64, nodes
 			break
 		}
 		r.tree.OpenSession(wire.SessionID(id), timeout)
+		known[wire.SessionID(id)] = true
 		sessions++
 	}
 	acls := s.acls()
@@ -71,7 +73,7 @@ func (r *txnReplay) readContent(s *juteStream, progress func(offset int64, nodes
 		if s.err != nil || string(path) == treeEndMarker {
 			break
 		}
-		r.readNode(s, text(path), acls)
+		r.readNode(s, text(path), acls, known)
 		if s.err == nil {
 			nodes++
 		}
@@ -100,7 +102,7 @@ func (s *juteStream) acls() map[int64]*[]wire.ACL {
 }
 
 // readNode reads the znode at a path.
-func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.ACL) {
+func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.ACL, sessions map[wire.SessionID]bool) {
 	z := &schema.Znode{Data: bytes.Clone(s.buffer())}
 	fixed := s.take(fixedBytes)
 	if s.err != nil {
@@ -117,7 +119,7 @@ func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.
 	z.Aversion = d.Int32()
 	owner := d.Int64()
 	z.Pzxid = wire.Zxid(d.Int64())
-	z.Kind, z.OwnerOrTTL = kindOf(owner)
+	z.Kind, z.OwnerOrTTL = kindOf(owner, sessions)
 	path = normalizeRoot(path)
 	malformed := path[0] != '/' || strings.HasSuffix(path, "/") || strings.Contains(path, "//")
 	if path != "/" && malformed {
@@ -125,7 +127,7 @@ func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.
 		return
 	}
 	r.hasConfigNode = r.hasConfigNode || path == "/zookeeper/config"
-	if isLegacyTTLOwner(owner) {
+	if z.Kind == wire.TTL && owner != ownerOf(z) {
 		r.legacyOwners[path] = owner
 	}
 	z.ACL = acl

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // Txn is a transaction as ZooKeeper servers log it: the result of a client's request, not the
@@ -36,12 +35,13 @@ const (
 
 // Op is a change of one znode.
 type Op struct {
-	Kind           OpKind
-	Path           string
-	Data           []byte
-	ACL            []wire.ACL // nil means OPEN_ACL_UNSAFE
-	EphemeralOwner int64      // a new znode's ephemeralOwner
-	Version        int32      // the version after the change: the parent's cversion for a create, else the znode's data or ACL version
+	Kind       OpKind
+	Path       string
+	Data       []byte
+	ACL        []wire.ACL    // nil means OPEN_ACL_UNSAFE
+	NodeKind   wire.NodeKind // of a new znode
+	OwnerOrTTL int64         // likewise
+	Version    int32         // the version after the change: the parent's cversion for a create, else the znode's data or ACL version
 }
 
 // unknownVersion is the Version of a create in the oldest logs, which lack the parent's cversion.
@@ -136,7 +136,8 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 		op.Data = bytes.Clone(d.Buffer())
 		op.ACL = decodeACL(d)
 		if d.Bool() {
-			op.EphemeralOwner = int64(session)
+			op.NodeKind = wire.Ephemeral
+			op.OwnerOrTTL = int64(session)
 		}
 		op.Version = unknownVersion
 		if d.Left() > 0 || kind != wire.OpCreate {
@@ -146,12 +147,13 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 		op.Data = bytes.Clone(d.Buffer())
 		op.ACL = decodeACL(d)
 		op.Version = d.Int32()
-		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.Container})
+		op.NodeKind = wire.Container
 	case wire.OpCreateTTL:
 		op.Data = bytes.Clone(d.Buffer())
 		op.ACL = decodeACL(d)
 		op.Version = d.Int32()
-		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.TTL, OwnerOrTTL: d.Int64()})
+		op.NodeKind = wire.TTL
+		op.OwnerOrTTL = int64(min(uint64(d.Int64()), ttlMask))
 	case wire.OpDelete, wire.OpDeleteContainer:
 		op.Kind = Delete
 	case wire.OpSetData, wire.OpReconfig:

@@ -40,18 +40,16 @@ func WriteSnapshot(to io.Writer, c *SnapshotContent) error {
 		w.int32(timeout)
 	}
 	acls := w.acls(c.Nodes)
-	digest := uint64(0)
-	summer := digestCalculator{}
+	var digest TreeDigest
 	for path, z := range c.Nodes {
-		owner := ownerOf(z)
-		digest += summer.digest(path, z, owner)
-		w.node(path, z, acls[z.ACL], owner)
+		digest.Add(path, z)
+		w.node(path, z, acls[z.ACL], ownerOf(z))
 	}
 	w.string(treeEndMarker)
 	w.writeChecksum()
 	w.int64(int64(c.Zxid)) // versions before 3.6 do not read this and what follows
 	w.int32(digestVersion)
-	w.int64(int64(digest))
+	w.int64(int64(digest.utf8))
 	w.writeChecksum()
 	w.int64(int64(c.Zxid)) // 3.9 and later continue at this zxid when they restore the snapshot by HTTP
 	w.writeChecksum()

@@ -31,6 +31,8 @@ type apache struct {
 	opened  int            // number of sessions opened so far
 	as      wire.SessionID // the session of the multi in progress; 0: there is none
 	digests map[wire.Zxid]uint64
+	name    string            // begins the name of each znode
+	charset *strings.Replacer // encodes a path for the digest
 }
 
 func newApache(t *testing.T, seed uint64, old bool) *apache {
@@ -39,7 +41,7 @@ func newApache(t *testing.T, seed uint64, old bool) *apache {
 		t.Fatal(err)
 	}
 	a := &apache{T: t, rand: rand.New(rand.NewPCG(seed, 0)), dir: dir, tree: newPlainTree(), old: old, now: 1_700_000_000_000,
-		digests: make(map[wire.Zxid]uint64)}
+		digests: make(map[wire.Zxid]uint64), name: "n", charset: strings.NewReplacer()}
 	t.Cleanup(func() {
 		if a.log != nil {
 			_ = a.log.Close()
@@ -95,14 +97,16 @@ func record(z wire.Zxid, now int64, kind wire.OpCode, session wire.SessionID, bo
 }
 
 // digest computes the tree's digest from all its znodes.
-func (a *apache) digest() (sum uint64) { return digestOf(a.tree) }
+func (a *apache) digest() uint64 { return digestInCharset(a.tree, a.charset) }
 
-func digestOf(t *plainTree) (sum uint64) {
-	var s digestCalculator
+func digestOf(t *plainTree) uint64 { return digestInCharset(t, strings.NewReplacer()) }
+
+func digestInCharset(t *plainTree, charset *strings.Replacer) uint64 {
+	var d TreeDigest
 	for path, z := range t.nodes {
-		sum += s.digest(path, z, ownerOf(z))
+		d.Add(charset.Replace(path), z)
 	}
-	return sum
+	return d.utf8
 }
 
 func acls(e *wire.Encoder, list []wire.ACL) {
@@ -167,7 +171,9 @@ func (a *apache) step() {
 func (a *apache) open() {
 	a.begin()
 	a.opened++
-	id := wire.SessionID(int64(a.opened)<<56 | a.now<<16 | int64(a.opened))
+	const uptimeMillis = 360_000
+	server := [...]uint64{1, 128, 255}[a.opened%3] // the ids of the last two look like a TTL
+	id := wire.SessionID(server<<56 | uptimeMillis<<16 | uint64(a.opened))
 	a.tree.OpenSession(id, 4000)
 	a.append(wire.OpCreateSession, id, []byte{0, 0, 0x0f, 0xa0})
 }
@@ -192,7 +198,7 @@ func (a *apache) create() (wire.OpCode, wire.SessionID, []byte) {
 	parent := a.pick(a.paths(func(p string, z *schema.Znode) bool {
 		return (p == "/" || ordinary(p)) && z.Kind != wire.Ephemeral && strings.Count(p, "/") < 4
 	}))
-	path := strings.TrimSuffix(parent, "/") + fmt.Sprintf("/n%d", a.rand.IntN(12))
+	path := strings.TrimSuffix(parent, "/") + fmt.Sprintf("/%s%d", a.name, a.rand.IntN(12))
 	if a.tree.nodes[path] != nil {
 		return a.set()
 	}

@@ -1,21 +1,23 @@
 package apache
 
 import (
+	"cmp"
 	"sync"
 
 	"github.com/rs/zerolog"
 
+	"troupe/persistence/zookeeper"
 	"troupe/wire"
 )
 
 // digestChecker compares this server's tree with the old leader's, whose transactions carry digests. The follower
 // records the expected digests, and the tree reports the actual ones.
 type digestChecker struct {
-	log           zerolog.Logger
-	mu            sync.Mutex
-	expected      map[wire.Zxid]uint64 // expected digests of transactions that the tree has not applied yet
-	compared      int
-	firstMismatch wire.Zxid // zxid of the first transaction after which the digests differed, or 0
+	log      zerolog.Logger
+	mu       sync.Mutex
+	expected map[wire.Zxid]uint64 // expected digests of transactions that the tree has not applied yet
+	compared int
+	mismatch zookeeper.DigestMismatch
 }
 
 func (c *digestChecker) expect(at wire.Zxid, digest uint64) {
@@ -24,7 +26,7 @@ func (c *digestChecker) expect(at wire.Zxid, digest uint64) {
 	c.expected[at] = digest
 }
 
-func (c *digestChecker) compare(at wire.Zxid, digest uint64) {
+func (c *digestChecker) compare(at wire.Zxid, digest *zookeeper.TreeDigest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	want, known := c.expected[at]
@@ -33,18 +35,17 @@ func (c *digestChecker) compare(at wire.Zxid, digest uint64) {
 	}
 	delete(c.expected, at)
 	c.compared++
-	if want == digest || c.firstMismatch != 0 {
+	if c.mismatch.Compare(at, digest, want); c.mismatch.Zxid != at {
 		return
 	}
-	c.firstMismatch = at
 	c.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).
 		Msg("digest mismatch: this server's data differs from the old ZooKeeper leader's, so this server cannot take over. " +
-			"Stop it, empty its data directory, and start it again. Please report this as a bug")
+			cmp.Or(c.mismatch.CharsetAdvice(), "Stop it, empty its data directory, and start it again. Please report this as a bug"))
 }
 
-// result returns the number of transactions that were compared, and the first one with a digest mismatch.
-func (c *digestChecker) result() (compared int, differs wire.Zxid) {
+// result returns the number of transactions that were compared, and any mismatch.
+func (c *digestChecker) result() (compared int, mismatch zookeeper.DigestMismatch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.compared, c.firstMismatch
+	return c.compared, c.mismatch
 }

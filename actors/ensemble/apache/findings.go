@@ -1,6 +1,7 @@
 package apache
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -99,8 +100,9 @@ func (f *Follower) findings() findings {
 	e := f.o.OldEnsemble
 	old := e.oldMembership()
 	all := findings{reconfigObstacle: f.reconfigObstacle(old), risks: slices.Clone(e.treeRisks)}
-	if _, differs := e.digestChecker.result(); differs != 0 {
-		all.obstacles = append(all.obstacles, fmt.Sprintf("after zxid %v this server's tree differs from the old ensemble's: see its log", differs))
+	if _, differs := e.digestChecker.result(); differs.Zxid != 0 {
+		all.obstacles = append(all.obstacles, fmt.Sprintf("after zxid %v this server's tree differs from the old ensemble's. %s", differs.Zxid,
+			cmp.Or(differs.CharsetAdvice(), "See its log")))
 	}
 	if slices.ContainsFunc(old.servers, func(s membership.Server) bool { return isReservedID(s.ID, e.config) }) {
 		all.obstacles = append(all.obstacles, fmt.Sprintf("an old server has one of the ids from %d on that a live migration uses: migrate offline", firstReservedID))
@@ -187,7 +189,7 @@ func (f *Follower) publishFindings(elapsed time.Duration) {
 	e := f.o.OldEnsemble
 	all := f.findings()
 	_, differs := e.digestChecker.result()
-	e.setDigestMismatch(differs != 0)
+	e.setDigestMismatch(differs.Zxid != 0)
 	own := e.Progress()
 	var ofPeers []string
 	for _, p := range e.knownPeers() {

@@ -43,7 +43,8 @@ func (m *Migration) Follow(servers []string) *OldEnsemble {
 // ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old
 // leader's.
 func (e *OldEnsemble) ApacheDigest() *responder.ApacheDigest {
-	return &responder.ApacheDigest{NodeDigest: zookeeper.DigestFunc(), OnDigest: e.digestChecker.compare}
+	sum := new(zookeeper.TreeDigest)
+	return &responder.ApacheDigest{Sum: sum, OnDigest: func(at wire.Zxid) { e.digestChecker.compare(at, sum) }}
 }
 
 // LeaderHandshake is a connection to the old leader, which has just announced how it will synchronize this server

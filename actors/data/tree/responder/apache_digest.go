@@ -8,20 +8,26 @@ import (
 	"troupe/wire/schema"
 )
 
-// ApacheDigest is the tree digest as Apache ZooKeeper computes it: the sum of NodeDigest over all znodes.
+// ZnodeSum is a digest to which each znode contributes.
+type ZnodeSum interface {
+	Reset()
+	Add(path string, z *schema.Znode)
+	Remove(path string, z *schema.Znode)
+}
+
+// ApacheDigest keeps Apache ZooKeeper's digest of the tree up to date.
 type ApacheDigest struct {
-	NodeDigest func(path string, z *schema.Znode) uint64
-	// OnDigest is called with the digest after each record.
-	OnDigest func(at wire.Zxid, total uint64)
-	total    uint64
+	Sum ZnodeSum
+	// OnDigest is called after each record.
+	OnDigest func(at wire.Zxid)
 	paths    []string // paths of the znodes that the current record changes
 }
 
 // Init computes the digest of a whole tree.
 func (s *ApacheDigest) Init(t *znode.Tree) {
-	s.total = 0
+	s.Sum.Reset()
 	for path, z := range t.All() {
-		s.total += s.NodeDigest(path, z)
+		s.Sum.Add(path, z)
 	}
 }
 
@@ -36,7 +42,7 @@ func (s *ApacheDigest) subtractOld(t *znode.Tree, txn *znode.Txn) {
 	}
 	slices.Sort(s.paths)
 	s.paths = slices.Compact(s.paths)
-	s.total -= s.changedSum(t)
+	s.forChanged(t, s.Sum.Remove)
 }
 
 // addNew adds to the total the new digests of the znodes that a transaction has changed, and calls OnDigest. s may be
@@ -45,16 +51,15 @@ func (s *ApacheDigest) addNew(t *znode.Tree) {
 	if s == nil {
 		return
 	}
-	s.total += s.changedSum(t)
-	s.OnDigest(t.AppliedZxid(), s.total)
+	s.forChanged(t, s.Sum.Add)
+	s.OnDigest(t.AppliedZxid())
 }
 
-// changedSum returns the sum of NodeDigest for the znodes that the current record changes.
-func (s *ApacheDigest) changedSum(t *znode.Tree) (sum uint64) {
+// forChanged visits the znodes that the current record changes.
+func (s *ApacheDigest) forChanged(t *znode.Tree, visit func(string, *schema.Znode)) {
 	for _, path := range s.paths {
 		if z, _ := t.Lookup(path); z != nil {
-			sum += s.NodeDigest(path, z)
+			visit(path, z)
 		}
 	}
-	return sum
 }

@@ -12,15 +12,12 @@ import (
 // full recomputation.
 func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 	r, told := New(znode.New(), 0, ""), 0
-	of := func(path string, z *schema.Znode) uint64 {
-		return uint64(len(path))*1_000_003 + uint64(z.Pzxid)<<8 + uint64(z.Version)
-	}
-	r.TrackApacheDigest(&ApacheDigest{NodeDigest: of, OnDigest: func(at wire.Zxid, total uint64) {
+	var total, whole testSum
+	r.TrackApacheDigest(&ApacheDigest{Sum: &total, OnDigest: func(at wire.Zxid) {
 		told++
-		whole := &ApacheDigest{NodeDigest: of}
-		whole.Init(r.Tree())
-		if at != r.Tree().AppliedZxid() || total != whole.total {
-			t.Errorf("%v: got %d, not %d; want the incremental checksum to equal a full recomputation", at, total, whole.total)
+		(&ApacheDigest{Sum: &whole}).Init(r.Tree())
+		if at != r.Tree().AppliedZxid() || total != whole {
+			t.Errorf("%v: got %d, not %d; want the incremental checksum to equal a full recomputation", at, total, whole)
 		}
 	}})
 	create := func(path string) wire.Request {
@@ -34,4 +31,14 @@ func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 	if told != len(requests) {
 		t.Errorf("got %d digests, want %d", told, len(requests))
 	}
+}
+
+type testSum uint64
+
+func (s *testSum) Reset()                              { *s = 0 }
+func (s *testSum) Add(path string, z *schema.Znode)    { *s += testSumOf(path, z) }
+func (s *testSum) Remove(path string, z *schema.Znode) { *s -= testSumOf(path, z) }
+
+func testSumOf(path string, z *schema.Znode) testSum {
+	return testSum(len(path))*1_000_003 + testSum(z.Pzxid)<<8 + testSum(z.Version)
 }
