@@ -10,12 +10,16 @@ import (
 	"slices"
 
 	"troupe/actors/config"
+	"troupe/actors/sys/fstab"
 	"troupe/persistence/durable"
 )
 
 // Create creates the data directories. With datadir.autocreate=false it creates none, and fails unless they hold
 // Troupe data, or Apache ZooKeeper data to import.
 func Create(cfg *config.Config) error {
+	if err := CheckMounted(cfg); err != nil {
+		return err
+	}
 	if !cfg.DataDirAutocreate {
 		for _, dir := range []string{cfg.StateDir(), cfg.LogDir()} {
 			_, err := os.Stat(dir)
@@ -32,6 +36,16 @@ func Create(cfg *config.Config) error {
 		}
 		return nil
 	})
+}
+
+// CheckMounted returns an error if the server's data belong on a volume that is not mounted. ZooKeeper's files may have a
+// volume of their own, which matters only until the import.
+func CheckMounted(cfg *config.Config) error {
+	dirs := []string{cfg.StateDir(), cfg.LogDir()}
+	if !HasDatabases(cfg.StateDir()) {
+		dirs = append(dirs, filepath.Join(cfg.DataDir, apacheDir), filepath.Join(cfg.DataLogDir, apacheDir))
+	}
+	return fstab.CheckMounted(dirs...)
 }
 
 // ForEachDir calls do for each data directory, with the key that sets it.

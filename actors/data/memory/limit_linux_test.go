@@ -29,8 +29,9 @@ func TestCgroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 		"version 2, a group not visible": {v2, "/", "0::/../other\n", "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high"},
 		"none":                           {"22 1 8:1 / / rw - ext4 /dev/sda1 rw\n", "", "", ""},
 	} {
-		if got := cgroupFiles(proc.ParseMounts(strings.ReplaceAll(c.mounts, "%s", c.root)), c.groups); !slices.Equal(got, strings.Fields(c.want)) {
-			t.Errorf("%s: got %q; want the cgroup files of the test case", name, got)
+		mounts, err := proc.ParseMounts(strings.NewReader(strings.ReplaceAll(c.mounts, "%s", c.root)))
+		if got := cgroupFiles(mounts, c.groups); err != nil || !slices.Equal(got, strings.Fields(c.want)) {
+			t.Errorf("%s: got %q, %v; want the cgroup files of the test case", name, got, err)
 		}
 	}
 }

@@ -88,9 +88,9 @@ troupe cli get /kept | grep -x value
 	test -z "$(ls -A /var/backups/troupe)"
 }
 await umount /var/backups/troupe
-refused 'no longer mounted'
+refused 'is not mounted'
 systemctl restart troupe-backup
-refused 'permission denied'
+refused 'is not mounted'
 mount /var/backups/troupe
 `+awaitBackup)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/migration/inplace"
@@ -34,10 +35,15 @@ func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) e
 	return err
 }
 
-// checkMigration returns the error with which the record of a migration keeps the server from starting.
+// checkMigration returns the error with which a missing volume, or the record of a migration, keeps the server from starting.
 func (r *checkReport) checkMigration(ctx context.Context, c *target.ConfigFile) error {
 	err := inplace.CheckStart(ctx, c.Path)
 	cfg, invalid := c.LoadPartial()
+	if invalid == nil {
+		if err := datadir.CheckMounted(cfg); err != nil {
+			return err
+		}
+	}
 	if !inplace.HasRecord(c.Path) && invalid == nil { // without a record, the server starts
 		if err := retire.CheckOneTree(ctx, cfg); errors.Is(err, inplace.ErrDiverged) {
 			output.Warnf(r.errs, "%v", err)

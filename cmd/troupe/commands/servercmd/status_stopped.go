@@ -24,6 +24,9 @@ func errNotRunning(ctx context.Context, cfg *config.Config) error {
 	if err := inplace.CheckStart(ctx, cfg.File); err != nil && !errors.Is(err, inplace.ErrUnverified) {
 		return because(err.Error())
 	}
+	if err := datadir.CheckMounted(cfg); err != nil {
+		return because(err.Error())
+	}
 	const exited = "the last server process exited with this error: "
 	if service, _ := daemon.PackageService(cfg.File); service.Failure != "" {
 		return because(exited + service.Failure)

@@ -97,12 +97,13 @@ func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
 
 func TestMountTable_TellsNamedFromAnonymousVolumes(t *testing.T) {
 	id := strings.Repeat("5f", 32)
-	mounts := newMountTable(proc.ParseMounts(`1 0 0:1 / / rw - overlay overlay rw
-2 1 8:1 /var/lib/docker/volumes/zk-data/_data /data rw - ext4 /dev/sda1 rw
-3 1 8:1 /var/lib/docker/volumes/` + id + `/_data /datalog rw - ext4 /dev/sda1 rw
-4 1 8:1 /var/lib/containerd/io.containerd.grpc.v1.cri/containers/` + id + `/volumes/` + id + ` /logs rw - ext4 /dev/sda1 rw
-5 1 8:17 / /my\040disk rw - xfs /dev/sdb1 rw
-`))
+	mounts := newMountTable([]proc.Mount{
+		{Device: "0:1", Root: "/", Point: "/", Type: "overlay"},
+		{Device: "8:1", Root: "/var/lib/docker/volumes/zk-data/_data", Point: "/data", Type: "ext4"},
+		{Device: "8:1", Root: "/var/lib/docker/volumes/" + id + "/_data", Point: "/datalog", Type: "ext4"},
+		{Device: "8:1", Root: "/var/lib/containerd/io.containerd.grpc.v1.cri/containers/" + id + "/volumes/" + id, Point: "/logs", Type: "ext4"},
+		{Device: "8:17", Root: "/", Point: "/my disk", Type: "xfs"},
+	})
 	for path, want := range map[string]bool{"/data": true, "/data/": true, "/data/a/b": true, "/my disk/zk": true,
 		"/datalog": false, "/logs": false, "/database": false, "/": false, "relative": false} {
 		if got := mounts.isPersistent(path); got != want {

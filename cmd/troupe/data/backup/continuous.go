@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
+	"troupe/actors/sys/fstab"
 )
 
 // Scheduler takes a backup at a fixed interval, and retries failed backups indefinitely.
@@ -104,7 +106,7 @@ func (c *Scheduler) takeOne(ctx context.Context, open func() (*Store, error), ta
 	}
 	dir, isDir := c.store.storage.(dirStorage)
 	if isDir {
-		if err := checkMounted(string(dir), c.mountPoint); err != nil {
+		if err := cmp.Or(fstab.CheckMounted(string(dir)), checkMounted(string(dir), c.mountPoint)); err != nil {
 			return nil, err
 		}
 	}

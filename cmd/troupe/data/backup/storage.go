@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 
+	"troupe/actors/sys/fstab"
 	"troupe/cmd/troupe/cmdutil/progress"
 	"troupe/cmd/troupe/data/backup/s3"
 )
@@ -102,6 +103,9 @@ func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 		return nil, err
 	}
 	if !IsURL(location) {
+		if err := fstab.CheckMounted(location); err != nil {
+			return nil, err
+		}
 		return &Store{storage: dirStorage(location)}, nil
 	}
 	b, err := s3.Open(location, o)

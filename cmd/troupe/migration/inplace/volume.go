@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"troupe/actors/sys/fstab"
 	"troupe/actors/sys/proc"
 	"troupe/cmd/troupe/migration/zkpackage"
 )
@@ -50,12 +51,4 @@ func mountOf(mounts []proc.Mount, path string) proc.Mount {
 }
 
 // realPath resolves the links in an absolute path, whose last parts need not exist.
-func realPath(path string) string {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		return real
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(realPath(parent), filepath.Base(path))
-	}
-	return path
-}
+func realPath(path string) string { return fstab.RealPath(path) }

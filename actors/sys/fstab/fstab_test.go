@@ -1,0 +1,49 @@
+package fstab
+
+import (
+	"os"
+	"testing"
+
+	"troupe/actors/sys/proc"
+)
+
+func TestMissingVolume(t *testing.T) {
+	top := RealPath(t.TempDir())
+	point, link := top+"/my srv", top+"/link"
+	if err := os.Mkdir(point, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(point, link); err != nil {
+		t.Fatal(err)
+	}
+	listed := "/dev/b " + top + `/my\040srv/ ext4 nofail 0 2`
+	root := proc.Mount{ID: 1, Device: "8:1", Root: "/", Point: "/"}
+	volume := proc.Mount{ID: 2, Parent: 1, Device: "8:2", Root: "/", Point: point}
+	for _, c := range []struct {
+		name, fstab, dir string
+		mounts           []proc.Mount
+		isMissing        bool
+	}{
+		{name: "not mounted", fstab: listed, dir: point + "/new/dir", isMissing: true},
+		{name: "the mount point itself", fstab: listed, dir: point, isMissing: true},
+		{name: "behind a link", fstab: listed, dir: link + "/zk", isMissing: true},
+		{name: "listed by a link", fstab: "/dev/b " + link + " ext4 noauto", dir: point, isMissing: true},
+		{name: "only bound by systemd", fstab: listed, dir: point, isMissing: true,
+			mounts: []proc.Mount{{ID: 3, Parent: 1, Device: "8:1", Root: point, Point: point}}},
+		{name: "mounted", fstab: listed, dir: point + "/zk", mounts: []proc.Mount{volume}},
+		{name: "mounted, and bound by systemd", fstab: listed, dir: point,
+			mounts: []proc.Mount{volume, {ID: 3, Parent: 2, Device: "8:2", Root: "/", Point: point}}},
+		{name: "bound from the same disk", fstab: listed, dir: point,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: "/disk", Point: point}}},
+		{name: "on a volume of its own below the missing one", fstab: listed, dir: point + "/zk/data",
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:3", Root: "/", Point: point + "/zk"}}},
+		{name: "a name with the same beginning", fstab: listed, dir: point + "2"},
+		{name: "a comment", fstab: "#" + listed, dir: point},
+		{name: "a line that only sets options", fstab: top + " " + top + " none bind,noexec", dir: point},
+	} {
+		got := missingVolume(Parse(c.fstab), append(c.mounts, root), c.dir)
+		if (got == point) != c.isMissing || got != "" && got != point {
+			t.Errorf("%s: got %q, want a missing volume = %t", c.name, got, c.isMissing)
+		}
+	}
+}
