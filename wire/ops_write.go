@@ -58,7 +58,7 @@ func (d *Decoder) path() string {
 }
 
 // Create creates a znode. Kind is OpCreate, OpCreate2, OpCreateContainer or OpCreateTTL, which differ
-// in their replies and in the modes that they allow.
+// in their replies and in the modes that they allow. Without a Kind, it is the operation that Mode needs.
 type Create struct {
 	Kind OpCode
 	Path string
@@ -69,14 +69,24 @@ type Create struct {
 }
 
 // Op implements Request.
-func (r *Create) Op() OpCode { return r.Kind }
+func (r *Create) Op() OpCode {
+	switch {
+	case r.Kind != 0:
+		return r.Kind
+	case r.Mode == ModeContainer:
+		return OpCreateContainer
+	case r.Mode.TTL():
+		return OpCreateTTL
+	}
+	return OpCreate
+}
 
 func (r *Create) encode(e *Encoder) {
 	e.String(r.Path)
 	e.Buffer(r.Data)
 	e.acls(r.ACL)
 	e.Int32(int32(r.Mode))
-	if r.Kind == OpCreateTTL {
+	if r.Op() == OpCreateTTL {
 		e.Int64(r.TTL)
 	}
 }

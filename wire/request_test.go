@@ -311,3 +311,17 @@ func TestEncoder_PrefixesFramesWithLength(t *testing.T) {
 		t.Errorf("Len after Reset = %d, want 0", e.Len())
 	}
 }
+
+func TestCreate_WithoutKindIsTheOperationOfItsMode(t *testing.T) {
+	frame := func(r *Create) string {
+		var e Encoder
+		e.RequestFrame(1, r)
+		e.RequestFrame(2, &Multi{Ops: []Request{r}})
+		return string(e.Bytes())
+	}
+	for mode, kind := range map[CreateMode]OpCode{ModePersistent: OpCreate, ModeEphemeralSequential: OpCreate, ModeContainer: OpCreateContainer, ModeTTL: OpCreateTTL} {
+		if got, want := frame(&Create{Path: "/a", Mode: mode, TTL: 5}), frame(&Create{Kind: kind, Path: "/a", Mode: mode, TTL: 5}); got != want {
+			t.Errorf("mode %v: sent %q, want %q", mode, got, want)
+		}
+	}
+}

@@ -17,6 +17,7 @@ type API struct{ via doer }
 
 type doer interface {
 	Do(context.Context, wire.Request) (Reply, error)
+	identity() identity
 }
 
 func (a API) call(ctx context.Context, req wire.Request, path string) (wire.Body, error) {

@@ -24,6 +24,7 @@ type Conn struct {
 	opts            Options
 	connectResponse wire.ConnectResponse
 	timeout         time.Duration
+	saslUser        string // "" unless the client has authenticated with a password
 
 	lastZxid atomic.Uint64
 	wake     chan struct{} // tells the writer goroutine that there are frames to send
@@ -114,8 +115,9 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 		}
 	}
 	hello, err := handshake(socket, opts)
+	var saslUser string
 	if err == nil && opts.Login != nil {
-		err = authenticate(socket, server, opts.Login)
+		saslUser, err = authenticate(socket, server, opts.Login)
 	}
 	if err == nil {
 		err = addAuth(socket, opts.Auth)
@@ -127,7 +129,7 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 		socket.Close()
 		return nil, err
 	}
-	c := &Conn{socket: socket, server: server, opts: opts, connectResponse: *hello,
+	c := &Conn{socket: socket, server: server, opts: opts, connectResponse: *hello, saslUser: saslUser,
 		timeout: time.Duration(hello.Timeout) * time.Millisecond,
 		wake:    make(chan struct{}, 1), done: make(chan struct{}),
 		out: wire.NewEncoder(nil), spareBuffer: wire.NewEncoder(nil)}

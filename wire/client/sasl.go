@@ -40,27 +40,30 @@ var ErrLogin = errors.New("login failed")
 // maxSASLReply is the maximum size of a reply in a SASL exchange, in bytes.
 const maxSASLReply = 1 << 16
 
-// authenticate runs the SASL exchange on a new connection, before any other request.
-func authenticate(socket net.Conn, server string, begin func(string) (Login, error)) error {
+// authenticate runs the SASL exchange on a new connection, before any other request. It returns the user of a password.
+func authenticate(socket net.Conn, server string, begin func(string) (Login, error)) (user string, err error) {
 	by, err := begin(server)
 	if err != nil {
-		return fmt.Errorf("log in: %w", err)
+		return "", fmt.Errorf("log in: %w", err)
+	}
+	if password, ok := by.(*digestmd5.Client); ok {
+		user = password.User()
 	}
 	var token []byte
 	for xid := wire.Xid(1); ; xid++ {
 		next, done, err := by.Step(token)
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrLogin, err)
+			return "", fmt.Errorf("%w: %w", ErrLogin, err)
 		}
 		if done {
-			return nil
+			return user, nil
 		}
 		token, err = exchangeToken(socket, xid, next)
 		if l, ok := by.(refusalExplainer); ok && errors.Is(err, ErrLogin) {
-			return &saslRejection{l.Refused(), err}
+			return "", &saslRejection{l.Refused(), err}
 		}
 		if err != nil {
-			return err
+			return "", err
 		}
 	}
 }

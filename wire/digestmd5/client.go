@@ -16,6 +16,9 @@ type Client struct {
 	started         bool
 }
 
+// User returns the name that the client authenticates as.
+func (c *Client) User() string { return c.user }
+
 // Refused returns the likely reason why the server rejected the authentication, since the server gives none.
 func (c *Client) Refused() string { return "wrong user or password" }
 
