@@ -173,7 +173,7 @@ func New(credentials CredentialFlags) *cobra.Command {
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "tree size for the memory and startup measurements; 0 skips them")
 	f.bindLastFlags(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
-	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newLocks(), newClickHouse(),
+	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newScenario(), newLocks(), newClickHouse(),
 		newLargeValues(), newIdle(), newJavaClient(), newReport())
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return report.Usage(err) })
 	markArgumentErrors(cmd)

@@ -56,7 +56,6 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"--connect 127.0.0.1:1 --keys 100000 --max-data 1MiB", "--max-data"},
 		{"sweep now", "unknown command"},
 		{"report", "at least 1"},
-		{"model --cores 0 sweep.json", "--cores"},
 		{"locks --waiters 0", "waiters"},
 		{"locks --session-timeout 0", "--session-timeout"},
 		{"idle --for 0", "length of a run"},

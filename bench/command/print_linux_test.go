@@ -49,18 +49,16 @@ func outputOn(t *testing.T, open func() (read, write *os.File, err error), args 
 }
 
 func TestReports_AreMarkdownExceptOnATerminal(t *testing.T) {
-	for _, command := range []string{"report", "model"} {
-		if got := outputOn(t, os.Pipe, command, "../results/sweep.json"); !strings.Contains(got, "|---|") {
-			t.Errorf("%s: a pipe got no Markdown table:\n%s", command, got)
-		}
-		got := outputOn(t, openTerminal, command, "../results/sweep.json")
-		if !strings.Contains(got, "ops/s") || strings.ContainsAny(got, "|`") {
-			t.Errorf("%s: want tables without Markdown on a terminal:\n%s", command, got)
-		}
-		for line := range strings.SplitSeq(got, "\r\n") {
-			if utf8.RuneCountInString(line) > 100 {
-				t.Errorf("%s: over 100 columns: %s", command, line)
-			}
+	if got := outputOn(t, os.Pipe, "report", "../results/sweep.json"); !strings.Contains(got, "|---|") {
+		t.Errorf("a pipe got no Markdown table:\n%s", got)
+	}
+	got := outputOn(t, openTerminal, "report", "../results/sweep.json")
+	if !strings.Contains(got, "ops/s") || strings.ContainsAny(got, "|`") {
+		t.Errorf("want tables without Markdown on a terminal:\n%s", got)
+	}
+	for line := range strings.SplitSeq(got, "\r\n") {
+		if utf8.RuneCountInString(line) > 100 {
+			t.Errorf("over 100 columns: %s", line)
 		}
 	}
 }
@@ -79,11 +77,9 @@ func TestBriefSweep_ShowsEachRateOnceOnATerminal(t *testing.T) {
 }
 
 func TestReports_PrintJSON(t *testing.T) {
-	for command, field := range map[string]string{"report": "sizes", "model": "byVoters"} {
-		var got map[string]any
-		require.NoError(t, json.Unmarshal([]byte(outputOn(t, os.Pipe, command, "--json", "../results/sweep.json")), &got))
-		if got[field] == nil {
-			t.Errorf("%s: got %v, want the field %s", command, got, field)
-		}
+	var got map[string]any
+	require.NoError(t, json.Unmarshal([]byte(outputOn(t, os.Pipe, "report", "--json", "../results/sweep.json")), &got))
+	if got["sizes"] == nil {
+		t.Errorf("got %v, want the field sizes", got)
 	}
 }

@@ -45,12 +45,11 @@ func newScenario() *cobra.Command {
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each scenario on each target")
 	fs.IntSliceVar(&o.Watchers, "watchers", o.Watchers, "fan-out: numbers of sessions that watch")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions: number of idle sessions")
-	fs.IntVar(&o.LockContenders, "contenders", o.LockContenders, "locks: number of sessions that want the lock")
 	fs.StringSliceVar(&o.OverloadKinds, "loads", o.OverloadKinds, "overload: some of "+strings.Join(scenario.OverloadKinds(), ", ")+"; all if empty")
 	fs.IntSliceVar(&o.Znodes, "znodes", o.Znodes, "trees, writes, checkpoints: sizes of the tree, in ascending order")
 	fs.Float64Var(&o.Rate, "rate", o.Rate, "checkpoints, rejoin: writes per second; 0 is half of Apache ZooKeeper's highest rate")
 	fs.DurationVar(&o.Duration, "for", o.Duration,
-		"writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
+		"writes, checkpoints, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
 	fs.DurationVar(&o.StableMemoryTimeout, "settle", o.StableMemoryTimeout, "the longest wait for a server's memory to become stable")
 	fs.IntVar(&o.FailoverSessions, "failover-sessions", o.FailoverSessions, "failover: number of sessions")
 	fs.IntVar(&o.FailoverWatches, "failover-watches", o.FailoverWatches, "failover: watches of all sessions together")

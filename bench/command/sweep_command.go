@@ -18,7 +18,7 @@ const sweepHelp = `Measure throughput for several ensemble sizes and shares of r
   troupe bench sweep --quick --html sweep.html
   troupe bench sweep --quick --servers 3 --observers 0,2,4
   troupe bench sweep --connect a:2181,b:2181,c:2181
-  troupe bench sweep --json sweep.json        also save the results, for bench report and bench model
+  troupe bench sweep --json sweep.json        also save the results, for bench report
 
 The command says at the start how long it will take, and shows its progress on the
 standard error. It compares the sizes, calls a difference within the spread of the

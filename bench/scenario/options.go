@@ -25,7 +25,6 @@ type Options struct {
 	Watchers            []int         // numbers of watching sessions in the fan-out scenario
 	Sessions            int           // number of idle sessions in the scenario "sessions"
 	OverloadKinds       []string      // the loads of the scenario "overload", from OverloadKinds; empty for all
-	LockContenders      int           // number of clients that compete for the lock in the scenario "locks"
 	Znodes              []int         // tree sizes, in ascending order, for the scenarios "trees", "writes" and "checkpoints"
 	Rate                float64       // writes per second in "checkpoints" and "rejoin"; 0 selects half of Apache ZooKeeper's maximum
 	Duration            time.Duration // length of a measurement; the scenario "overload" measures four times as long
@@ -35,7 +34,7 @@ type Options struct {
 // Defaults returns the default options.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 5), LargeScaleSizes: defaultSizes(), EnsembleSize: 1,
-		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000},
+		Watchers: []int{1000, 10000}, Sessions: 10000, Znodes: []int{10_000, 200_000, 1_000_000},
 		Duration: 20 * time.Second, StableMemoryTimeout: 20 * time.Second}
 }
 
@@ -49,7 +48,6 @@ func (o *Options) check() error {
 		wrong.CheckRange("watchers", n, 1, 100_000)
 	}
 	wrong.CheckRange("sessions", o.Sessions, 1, 100_000)
-	wrong.CheckRange("contenders", o.LockContenders, 1, 10_000)
 	for i, n := range o.Znodes {
 		wrong.CheckRange("znodes", n, 1, 10_000_000)
 		if i > 0 && n <= o.Znodes[i-1] {

@@ -25,7 +25,6 @@ type Scenario struct {
 var Scenarios = []Scenario{
 	{"fan-out", "how soon many watchers of a znode have the event of a change", 1, maxServers, true, false, runFanOut},
 	{"sessions", "many sessions at once: the time to connect, their memory, and how many are lost while idle", 1, maxServers, false, false, sessions},
-	{"locks", "how soon a lock goes from one client to the next", 1, maxServers, false, false, runLocks},
 	{"trees", "memory, and the time of a start, by the size of the tree", 1, 1, false, false, forEachTreeSize},
 	{"writes", "CPU time of a write, and the garbage collector's share, by the size of the tree", 1, 1, false, true, runWrites},
 	{"checkpoints", "latency of writes at a fixed rate while a large tree is written to disk", 1, maxServers, false, false, runCheckpoints},

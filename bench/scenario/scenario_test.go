@@ -6,7 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"troupe/bench/servers/servertest"
@@ -33,32 +32,16 @@ func TestReport_ComparesMediansWithApache(t *testing.T) {
 	}
 }
 
-// TestLock_BenchmarkWaitsForFirstAcquisition: the measurement is extended until some client has acquired the
-// lock.
-func TestLock_BenchmarkWaitsForFirstAcquisition(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var l lock
-		time.AfterFunc(3*time.Second, func() { l.handed.Add(2) })
-		if handed, during := l.count(t.Context(), time.Second); handed != 2 || during != 3*time.Second {
-			t.Errorf("counted %d acquisitions in %v, want 2 in 3s", handed, during)
-		}
-		if handed, during := l.count(t.Context(), time.Second); handed != 0 || during != lockTimeout {
-			t.Errorf("an unused lock was acquired %d times in %v, want 0 times in lockTimeout", handed, during)
-		}
-	})
-}
-
 func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	for name, spoil := range map[string]func(o *Options){
 		"target twice": func(o *Options) { o.Targets = []string{"troupe", "troupe"} },
 		"target":       func(o *Options) { o.Targets = []string{"etcd"} },
-		"the ceiling":  func(o *Options) { o.Targets, o.Scenarios = []string{"ceiling"}, []string{"locks"} },
+		"the ceiling":  func(o *Options) { o.Targets, o.Scenarios = []string{"ceiling"}, []string{"sessions"} },
 		"scenario":     func(o *Options) { o.Scenarios = []string{"rain"} },
 		"no target":    func(o *Options) { o.Targets = nil },
 		"servers":      func(o *Options) { o.EnsembleSize = 0 },
 		"watchers":     func(o *Options) { o.Watchers = []int{0} },
 		"sessions":     func(o *Options) { o.Sessions = 0 },
-		"contenders":   func(o *Options) { o.LockContenders = 0 },
 		"shrinking":    func(o *Options) { o.Znodes = []int{10, 5} },
 		"no time":      func(o *Options) { o.Duration = 0 },
 		"too few":      func(o *Options) { o.Scenarios = []string{"rejoin"} },
@@ -82,7 +65,7 @@ func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 	binary := servertest.TroupeBinary(t)
 	small := Defaults()
 	small.Targets, small.Rounds, small.Binary, small.ChildProcessBinary = []string{"troupe", "ceiling"}, 1, binary, binary
-	small.Watchers, small.Sessions, small.LockContenders, small.Znodes = []int{7}, 20, 3, []int{10, 50}
+	small.Watchers, small.Sessions, small.Znodes = []int{7}, 20, []int{10, 50}
 	small.OverloadKinds = []string{"writes-share", "long-lists"}
 	small.Rate, small.Duration, small.StableMemoryTimeout = 500, 300*time.Millisecond, 300*time.Millisecond
 	small.ExtraConfig = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
@@ -90,7 +73,7 @@ func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 		scenario string
 		servers  int
 		rows     int
-	}{{"fan-out", 1, 2}, {"locks", 3, 1}, {"trees", 1, 2 + 2*3}, {"overload", 1, 1 + 3}} {
+	}{{"fan-out", 3, 2}, {"trees", 1, 2 + 2*3}, {"overload", 1, 1 + 3}} {
 		t.Run(test.scenario, func(t *testing.T) {
 			t.Parallel()
 			o := small

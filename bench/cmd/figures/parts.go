@@ -35,10 +35,6 @@ var parts = []part{
 	// ZooKeeper would need half an hour to warm up at all sizes.
 	{name: "sweep", minutes: 10, troupeOnly: true, write: writeSweep, command: "sweep --quick",
 		full: "--reads 0,50,90,100 --rounds 3 --seconds 10 --warm 1", smoke: "--servers 1,3 " + tinyRuns},
-	// The quotas of five servers leave one of two CPUs to the load generator.
-	{name: "model", minutes: 6, troupeOnly: true, page: methodsPage, write: writeModelCheck,
-		command: "sweep --quick --quota 0.2",
-		full:    "--servers 1,3,5 --rounds 3 --seconds 10 --lead 0.3 --warm 1", smoke: "--servers 3 --keys 10 " + tinyRuns},
 	{name: "throughput", minutes: 38, alsoTLS: true, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
 	{name: "throughput-tls", write: from(writeThroughput)},
 	{name: "java-client", minutes: 15, write: from(writeJavaClient), command: "java-client", full: "--rounds 3", smoke: "--rounds 1 --seconds 0.1 --warm 0"},

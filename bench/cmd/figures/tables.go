@@ -10,7 +10,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"troupe/bench/load"
-	"troupe/bench/model"
 	"troupe/bench/report"
 	"troupe/bench/scenario"
 	"troupe/bench/sweep"
@@ -59,29 +58,6 @@ func writeSweep(b *report.Document, all results, part string) error {
 	}
 	b.Paragraph(strings.Join(r.CaveatsOf(shown), " "))
 	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
-	return nil
-}
-
-func writeModelCheck(b *report.Document, all results, part string) error {
-	limited, err := sweep.ReadFiles(all.file(part))
-	if err != nil {
-		return err
-	}
-	shared, err := sweep.ReadFiles(all.file("sweep"))
-	if err != nil {
-		return err
-	}
-	checks, err := model.CompareWithQuota(shared, limited, load.Troupe)
-	if err != nil {
-		return err
-	}
-	b.Header(fmt.Sprintf("servers of %v CPUs each", limited.Settings.CPUQuota), "reads", "estimated ops/s", "measured ops/s", "error")
-	for _, c := range checks {
-		b.Rowf("%d | %d %% | %s | %s | %+.0f %%", c.Servers, c.ReadPercent,
-			report.FormatNumber(c.PredictedRate), report.FormatNumber(c.MeasuredRate), 100*c.RelativeError())
-	}
-	b.EmptyLine()
-	b.Paragraphf("The estimate's median error is %.0f %%. %s", 100*model.MedianError(checks), describeSource(limited.Header, timedRuns(limited.Settings)))
 	return nil
 }
 
