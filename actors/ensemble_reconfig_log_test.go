@@ -31,7 +31,7 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := schema.Record{Zxid: wire.MakeZxid(9, 1), ClusterVersion: schema.ClusterVersionReconfig, Op: wire.OpChangeServers, Time: 1, Body: lists.Encode()}
+		r := schema.Record{Zxid: wire.MakeZxid(9, 1), ClusterVersion: schema.MaxClusterVersion, Op: wire.OpChangeServers, Time: 1, Body: lists.Encode()}
 		if err := log.Append([]schema.Entry{{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, &r)}}, log.CommittedZxid()); err != nil {
 			t.Fatal(err)
 		}

@@ -37,12 +37,6 @@ const (
 	sustainedGrowth = 30 * time.Second
 )
 
-// MemoryThresholds returns the percentages of the memory limit from which a leaking client is refused ephemerals and
-// sessions, and from which it is evicted.
-func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
-	return int64(fullAt - refuseMargin), int64(fullAt - largeMargin)
-}
-
 const (
 	checkInterval = 5 * time.Millisecond // minimum time between two memory checks
 	checkSteps    = 200                  // memory is checked whenever clients' usage grows by 1/checkSteps of the limit

@@ -49,9 +49,3 @@ func (c *Config) AdminPortSkipsCertificates() bool {
 	callersNeedOne := h != nil && h.Only && h.NeedCert
 	return c.ExposesAdminPort() && clientsNeedOne && !callersNeedOne
 }
-
-// AllowsAnonymousStatsReset reports whether unauthenticated callers may reset counters, by four-letter words and through the
-// admin server.
-func (c *Config) AllowsAnonymousStatsReset() bool {
-	return c.FourLetterWords["srst"] && c.FourLetterWords["crst"] && c.FourLetterWords["stmk"]
-}

@@ -14,7 +14,6 @@ import (
 
 // apply applies a record, and answers the client requests and digest requests that wait for it.
 func (n *node) apply(r *schema.Record) {
-	r = n.asSeenByBinary(r)
 	out := n.applyInChunks(n.w.o.PlantedBug.alterRecord(n, r))
 	if out.Panic != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: evaluating %v: %v", n, r.Zxid, out.Panic)

@@ -18,23 +18,22 @@ const (
 	PrimaryIntegrity   Invariant = "primary integrity"
 	PrefixConsistency  Invariant = "prefix consistency"
 
-	OneLeader                 Invariant = "one leader"
-	Durability                Invariant = "durability"
-	Synchronization           Invariant = "synchronization"
-	EqualTrees                Invariant = "equal trees"
-	Linearizability           Invariant = "linearizability"
-	RequestSemantics          Invariant = "requests"
-	ExactlyOnce               Invariant = "writes"
-	ClientsStayConnected      Invariant = "connections"
-	SessionSemantics          Invariant = "sessions"
-	DisconnectBeforeExpiry    Invariant = "leases"
-	WatchSemantics            Invariant = "events"
-	MixedVersionCompatibility Invariant = "versions"
-	MembershipSafety          Invariant = "members"
-	Liveness                  Invariant = "progress"
-	NoNeedlessElection        Invariant = "needless election"
-	PromptFailover            Invariant = "failover"
-	NoPanicOrDecodeError      Invariant = "soundness"
+	OneLeader              Invariant = "one leader"
+	Durability             Invariant = "durability"
+	Synchronization        Invariant = "synchronization"
+	EqualTrees             Invariant = "equal trees"
+	Linearizability        Invariant = "linearizability"
+	RequestSemantics       Invariant = "requests"
+	ExactlyOnce            Invariant = "writes"
+	ClientsStayConnected   Invariant = "connections"
+	SessionSemantics       Invariant = "sessions"
+	DisconnectBeforeExpiry Invariant = "leases"
+	WatchSemantics         Invariant = "events"
+	MembershipSafety       Invariant = "members"
+	Liveness               Invariant = "progress"
+	NoNeedlessElection     Invariant = "needless election"
+	PromptFailover         Invariant = "failover"
+	NoPanicOrDecodeError   Invariant = "soundness"
 
 	NoSplitBrain                Invariant = "one writable group"
 	SplitBrainReported          Invariant = "split brain reported"
@@ -75,7 +74,6 @@ var Invariants = []struct {
 	{SessionSemantics, "a session does not expire while its client is alive, and expires soon after its timeout"},
 	{DisconnectBeforeExpiry, "no session times out while a server still answers its client"},
 	{WatchSemantics, "a client gets the watch event before any reply that shows the change"},
-	{MixedVersionCompatibility, "servers of different versions interoperate, and apply each record with the same result"},
 	{MembershipSafety,
 		"in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
 	{Liveness, "after the last fault, all servers serve and converge to equal trees"},

@@ -43,7 +43,7 @@ const (
 // announce them, but this client also sends them to servers that implement them and do not announce them yet.
 func (c *client) sendKeeperOp() {
 	w := c.w
-	if c.features == notQueried || c.features == featuresAbsent && (c.conn.node.maxVersion < schema.ClusterVersionKeeperOps || w.oneIn(2)) {
+	if c.features == notQueried || c.features == featuresAbsent && w.oneIn(2) {
 		c.features = featuresAbsent
 		c.sendOp(op{kind: gettingFeatures, path: znode.KeeperFeatureFlagsPath, request: &wire.GetData{Path: znode.KeeperFeatureFlagsPath}})
 		return
@@ -121,10 +121,6 @@ func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 	want, value := keeperModelOutcome(q, w.history.subtreeValue(r.Zxid))
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
-	case r.ClusterVersion < schema.ClusterVersionKeeperOps && got == wire.OK:
-		w.fail(MixedVersionCompatibility, "%v %v is applied, although its cluster version is only %d", r.Zxid, r.Op, r.ClusterVersion)
-	case r.ClusterVersion < schema.ClusterVersionKeeperOps:
-		w.result.RejectedKeeperWrites++
 	case got != want:
 		w.fail(Linearizability, "%v %v has the result %v, want %v", r.Zxid, r.Op, got, want)
 	default:
@@ -139,7 +135,7 @@ func (c *client) keeperAnswered(o *op, a *replyFields) {
 	case o.kind == gettingFeatures && a.err == wire.OK:
 		c.features = featuresAnnounced
 	case o.kind == opBuild && o.announced && a.err == wire.Unimplemented:
-		c.w.fail(MixedVersionCompatibility, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
+		c.w.fail(RequestSemantics, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
 	case o.kind == opList:
 		results := []wire.Result{{Err: a.err, Body: a.body}}
 		if all, ok := a.body.(*wire.MultiReadReply); ok {

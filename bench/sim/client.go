@@ -257,13 +257,13 @@ func (c *client) misbehave() {
 	}
 }
 
-// createEphemeral creates an ephemeral znode, sometimes with an ACL that earlier releases reject.
+// createEphemeral creates an ephemeral znode, sometimes with an ip ACL.
 func (c *client) createEphemeral() {
 	path := fmt.Sprintf("/e%d-%d", c.id, c.counter)
 	c.counter++
 	acl := wire.OpenACL
 	if c.w.oneIn(4) {
-		acl = newerACL
+		acl = []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}
 	}
 	c.sendOp(op{kind: creatingEphemeral, path: path, request: &wire.Create{Kind: wire.OpCreate, Path: path, ACL: acl, Mode: wire.ModeEphemeral}})
 }

@@ -48,8 +48,7 @@ type conn struct {
 func newConn(n *node, number watch.ConnID, c *client) *conn {
 	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}, earlierWrites: c.counter}
 	k.Conn = connection.New(number, n.connLimits(), k)
-	// A connection treats its writes to ZooKeeper as earlier releases treat all: it retains none, and claims no session.
-	k.SetLeader(sessions.LeaderInfo{IsZooKeeper: n.predatesResubmission()})
+	k.SetLeader(sessions.LeaderInfo{})
 	if n.hasLeases() {
 		k.UseLease(sessions.NewLease(sessions.Unshared{}))
 	}

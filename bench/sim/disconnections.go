@@ -37,7 +37,7 @@ const stuckServer connection.Reason = "the server is stuck"
 // checkDisconnection fails the run if the server closes the connection that a client with a session is using, outside the cases
 // that the manual lists.
 func (c *conn) checkDisconnection(why connection.Reason) {
-	if c.client.conn == c && c.client.hasSession && !c.node.predatesResubmission() && !c.mayDisconnect(why) {
+	if c.client.conn == c && c.client.hasSession && !c.mayDisconnect(why) {
 		c.node.w.fail(ClientsStayConnected, "%v disconnects client %d, whose timeout is %v: %s", c.node, c.client.id, c.Timeout(), why)
 	}
 }

@@ -228,10 +228,6 @@ func (w *world) heal() {
 		w.at(w.healed, w.heal)
 		return
 	}
-	if w.o.Scenario == Upgrading && w.upgradeAll() {
-		w.at(w.healed, w.heal)
-		return
-	}
 	if w.o.Scenario.editsFiles() && w.replaceFiles() {
 		w.at(w.healed, w.heal)
 		return
@@ -347,7 +343,6 @@ func (w *world) checkEnd() {
 	if w.result.DigestMismatchHalts > 0 {
 		return
 	}
-	w.checkVersion()
 	w.checkFilesInEffect()
 	t := w.nodes[0].tree
 	ephemerals := 0

@@ -7,7 +7,6 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // followsRunbook reports whether an operator's steps are the only faults of the scenario, and end the run.
@@ -86,7 +85,7 @@ func (w *world) planCopiedDisks() {
 	ids := []wire.ServerID{first, first + 1, first + 2}
 	w.followSteps(func() {
 		for i, id := range ids {
-			c := &node{w: w, id: id, file: quorum.Config{Voters: ids}, disk: w.nodes[i].disk, maxVersion: schema.MaxClusterVersion}
+			c := &node{w: w, id: id, file: quorum.Config{Voters: ids}, disk: w.nodes[i].disk}
 			c.listedAt = map[wire.ServerID]string{ids[0]: addressOf(firstHost), ids[1]: addressOf(firstHost + 1), ids[2]: addressOf(firstHost + 2)}
 			c.loadView()
 			var hold *membership.Hold

@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// The scenario Interruptions has the default timeouts, and one short fault after another while clients write. Some of its
-// servers run release 0.11.0, and a resubmission is often hit by a second failure.
+// The scenario Interruptions has the default timeouts, and one short fault after another while clients write.
+// A resubmission is often hit by a second failure.
 
 // patientTimeout is the session timeout of the clients that must not notice these faults.
 const patientTimeout = 20 * time.Second
@@ -35,10 +35,6 @@ func (w *world) configureInterruptions() {
 }
 
 func (w *world) planInterruptions() {
-	isMixed := w.oneIn(3)
-	for _, n := range w.nodes {
-		n.runsPreviousRelease = isMixed && w.oneIn(2)
-	}
 	for _, c := range w.clients {
 		if c.id%2 == 0 {
 			c.timeout = int32(patientTimeout.Milliseconds())
@@ -119,9 +115,6 @@ func (c *conn) onResubmitted() {
 		return
 	}
 	leader := w.node(n.leaderID)
-	if leader.runsPreviousRelease {
-		counts.ToPreviousRelease++
-	}
 	if w.now < w.params.faultsUntil && w.oneIn(8) {
 		second := pick(w, []fault{{"second crash", 300 * time.Millisecond, 0, crashFault}, {"second cut", 0, 0, linkCutFault}})
 		w.after(w.randUpTo(2*w.params.networkLatency+w.params.fsyncLatency), func() { w.inject(second, leader) })
@@ -130,10 +123,9 @@ func (c *conn) onResubmitted() {
 
 // ResubmissionCounts says how often connections have resubmitted writes, and under which circumstances.
 type ResubmissionCounts struct {
-	All               int
-	Repeated          int // the connection has resubmitted before
-	LocalSession      int
-	ByObserver        int
-	FiveVoters        int
-	ToPreviousRelease int
+	All          int
+	Repeated     int // the connection has resubmitted before
+	LocalSession int
+	ByObserver   int
+	FiveVoters   int
 }

@@ -14,7 +14,6 @@ func (c *ResubmissionCounts) add(o ResubmissionCounts) {
 	c.LocalSession += o.LocalSession
 	c.ByObserver += o.ByObserver
 	c.FiveVoters += o.FiveVoters
-	c.ToPreviousRelease += o.ToPreviousRelease
 }
 
 // uncovered returns the circumstances under which nothing was resubmitted.

@@ -8,14 +8,12 @@ import (
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // position returns the state of the server's log and tree.
 func (n *node) position() zab.Position {
-	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot(), SnapshotFirst: n.machine.NeedSnapshotFirst()}
-	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(),
-		ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
+	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
+	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), Config: n.servers()})
 	p.Load(n.diskState())
 	n.w.o.PlantedBug.alterPosition(n, &p)
 	return p
@@ -187,8 +185,6 @@ func (n *node) perform(f zab.Effect) {
 		n.saveTail(f.Records)
 	case zab.LogDiverged:
 		n.onLogDiverged(f)
-	case zab.PauseClients:
-		n.pauseClients()
 	case zab.StepDown:
 		n.performNodeEffects(n.machine.StepDown(false))
 	case zab.RoleEnded:
@@ -197,26 +193,14 @@ func (n *node) perform(f zab.Effect) {
 		n.resetLink(f.Peer)
 	case zab.ProbeLinks:
 		n.probeLinks(f)
-	case zab.ProgressReport, zab.SlowDisk, zab.SlowLinks, zab.ClusterVersionChanged: // these concern only logs, metrics and links
+	case zab.ProgressReport, zab.SlowDisk, zab.SlowLinks: // these concern only logs, metrics and links
 	}
-}
-
-// pauseClients confirms the pause before a step-down. Only the connections of earlier releases hold their writes for it.
-func (n *node) pauseClients() {
-	term := n.roleID
-	n.after(2*maxActorDelay, func() {
-		if n.roleID == term {
-			n.stepRole(zab.ClientsPaused{})
-		}
-	})
 }
 
 // storeEpochHistory persists the history of leaders and their epochs that the server has received from its leader.
 func (n *node) storeEpochHistory(f zab.SetEpochHistory) {
 	n.w.interruptSync(n)
-	if n.maxVersion >= schema.ClusterVersionEpochHistory {
-		n.disk.enqueue(diskOp{kind: diskSetEpochHistory, history: f.History})
-	}
+	n.disk.enqueue(diskOp{kind: diskSetEpochHistory, history: f.History})
 }
 
 // readLog reads records from the disk for a learner.
@@ -262,7 +246,7 @@ func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 		n.onSessionReply(q)
 	case *peermsg.SessionMovedNotice:
 		n.onSessionReply(q)
-		if echo := n.clients.Echo(q); echo != nil && !n.predatesResubmission() {
+		if echo := n.clients.Echo(q); echo != nil {
 			n.send(from, echo)
 		}
 	case *peermsg.Propose:

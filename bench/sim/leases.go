@@ -13,9 +13,9 @@ import (
 // leaseCheckInterval is how often a server's stall monitor looks for expired leases.
 const leaseCheckInterval = 50 * time.Millisecond
 
-// hasLeases reports whether the server's binary has session leases. Those of earlier cluster versions have none.
+// hasLeases reports whether the server has session leases, which two planted bugs take away.
 func (n *node) hasLeases() bool {
-	return n.maxVersion == schema.MaxClusterVersion && n.w.o.PlantedBug != AnswerWithoutLease && n.w.o.PlantedBug != IgnoreStuckParts
+	return n.w.o.PlantedBug != AnswerWithoutLease && n.w.o.PlantedBug != IgnoreStuckParts
 }
 
 // clock returns the time by which the server measures leases and idleness.
@@ -70,9 +70,8 @@ func (c *conn) maySend() bool {
 // isCoveredByLease reports whether the promise applies to a connection. A new leader does not know a timeout that was
 // changed when the session was resumed.
 func (c *conn) isCoveredByLease() bool {
-	isCurrent := c.client.conn == c && c.node.maxVersion == schema.MaxClusterVersion
 	session := c.node.w.history.sessions[c.session]
-	return isCurrent && session != nil && c.Timeout() == session.timeout
+	return c.client.conn == c && session != nil && c.Timeout() == session.timeout
 }
 
 // checkDisconnected is called when a record is first committed. If it closes a session that has timed out, no running server

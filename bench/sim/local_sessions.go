@@ -69,21 +69,11 @@ func (n *node) actorDelay() time.Duration {
 
 // admit attaches a connection to a local session, or forwards the request to the leader.
 func (n *node) admit(by *sessions.Clients, q *sessions.Admit) {
-	answer, ask := by.Admit(q, n.activeClusterVersion(), n.now())
+	answer, ask := by.Admit(q, n.now())
 	n.answerToTree(answer)
 	if ask != nil {
 		n.sendToLeader(ask)
 	}
-}
-
-func (n *node) activeClusterVersion() uint8 {
-	switch {
-	case n.leader != nil:
-		return n.leader.AppliedClusterVersion()
-	case n.follower != nil:
-		return n.follower.AppliedClusterVersion()
-	}
-	return 0
 }
 
 // submit forwards a connection's writes to the leader.
@@ -117,9 +107,6 @@ func (n *node) tickLocal() {
 		n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})
 	}
 	n.deliver()
-	if n.leader != nil {
-		n.performSessionEffects(n.sessions.RaiseClusterVersion(nil))
-	}
 }
 
 // localSessionModel is the checker's model of all sessions that were created as local sessions.

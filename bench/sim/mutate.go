@@ -83,15 +83,6 @@ func (m PlantedBug) logPosition(p *zab.Position) peermsg.LogPosition {
 	return c
 }
 
-// claimedVersion returns the highest cluster version that a server claims to support. With the planted bug
-// RaiseClusterVersionEarly, all servers claim the latest version, so the leader activates it too early.
-func (m PlantedBug) claimedVersion(n *node) uint8 {
-	if m == RaiseClusterVersionEarly {
-		return schema.MaxClusterVersion
-	}
-	return n.maxVersion
-}
-
 // alterMessage lets a planted bug alter a message to another server. It returns nil if the message is dropped.
 func (m PlantedBug) alterMessage(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
 	switch p := p.(type) {
@@ -265,11 +256,6 @@ func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
 		anonymous := *r
 		anonymous.Session = 0
 		return &anonymous
-	}
-	if m == ApplyKeeperOpsBeforeUpgrade && isKeeperRecord(r) {
-		early := *r
-		early.ClusterVersion = n.maxVersion
-		return &early
 	}
 	if m == NondeterministicApply && n.id == 0 && r.Op == wire.OpSetData {
 		own := *r

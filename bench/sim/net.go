@@ -7,7 +7,6 @@ import (
 	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // serverPair is the link between two servers. At any time it has one stream or none.
@@ -56,10 +55,8 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	}
 	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link fills in these fields from the peer's handshake (Hello)
 		stamped := *info
-		stamped.ClusterVersion = w.o.PlantedBug.claimedVersion(from)
 		stamped.Listed = handshake.ListedRule(s.hellos[s.pair.side(from)])
 		stamped.HasStandaloneData = origin.FromHello(s.hellos[s.pair.side(from)]).At(info.LogPosition).Kind == origin.Standalone
-		stamped.ReadsRuns = from.maxVersion == schema.MaxClusterVersion
 		m = &stamped
 	}
 	s.transmit(1-s.pair.side(from), m)

@@ -34,11 +34,6 @@ type node struct {
 	disk        *disk
 	port        port
 
-	maxVersion          uint8 // the highest cluster version that the running binary supports
-	runsPreviousRelease bool  // the binary is release 0.11.0, whose cluster version is the latest too
-	closesSilentLinks   bool  // the binary is release 0.12.0
-	installedVersion    uint8 // the highest cluster version of the binary that runs after the next restart
-
 	alive           bool
 	incarnation     int        // incremented at each crash; events for an earlier incarnation are dropped
 	pauseCount      int        // number of faults that pause the server at present
@@ -156,7 +151,7 @@ type machineConfig struct {
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
 	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), selfManaged: w.o.Scenario == SelfManagedScaling}, id: id,
-		installedVersion: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current,
+		leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current,
 		clockRate: 1 + (w.rnd.Float64()-0.5)/20, wallClockOffset: w.rnd.Int64N(5000)}
 	n.disk = newDisk(w, n)
 	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.oneIn(w.params.localOdds), w.oneIn(4) != w.params.upgradesLocalSessions
@@ -222,19 +217,12 @@ func (n *node) startProcess() {
 	wasAlive := n.alive
 	w, d := n.w, n.disk
 	n.alive = true
-	if d.binaryRefusesStart(n.installedVersion) {
-		n.tracef("has records that its program does not read, and gets the later one")
-		n.installedVersion = schema.MaxClusterVersion
-	}
-	n.maxVersion = n.installedVersion
 	n.loadMemberState()
 	n.tree, n.nextApplyIndex, n.delivered = clone(d.state.tree), d.state.index, d.state.last
 	n.responder = responder.New(n.tree, 0, "")
-	if n.maxVersion >= schema.ClusterVersionKeeperOps {
-		n.responder.SetKeeperInfo(responder.KeeperInfo{Features: wire.AllFeatures})
-	}
+	n.responder.SetKeeperInfo(responder.KeeperInfo{Features: wire.AllFeatures})
 	n.localSessions = nil
-	if n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
+	if n.localEnabled {
 		n.localSessions = sessions.NewLocal(n.id, 2*tickInterval, n.now(), n.wall())
 	}
 	n.loggedView = loggedView{}
@@ -357,9 +345,6 @@ func (n *node) onHeartbeatsArrived(from wire.ServerID, m peermsg.PeerMessage) {
 
 // onPeerMessage handles a peer's message.
 func (n *node) onPeerMessage(from wire.ServerID, m peermsg.PeerMessage) {
-	if peermsg.MinClusterVersion(m) > n.maxVersion {
-		n.w.fail(MixedVersionCompatibility, "%v gets a %T from server %d, which its binary cannot decode", n, m, from)
-	}
 	if n.w.tracing() {
 		n.tracef("<- %d %s", from, formatMessage(m))
 	}

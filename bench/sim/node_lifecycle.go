@@ -11,7 +11,6 @@ import (
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // performNodeEffects performs the effects of package node, through the same driver as a real server.
@@ -164,19 +163,18 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 	if who == n.id {
 		n.tracef("leads")
 		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure() || n.disk.recovery != nil && !n.standalone,
-			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone, ClusterVersion: n.maxVersion,
-			ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(), OverridesRules: n.machine.OverridesRules(),
+			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone,
+			ClusterID:         n.ensembleName(), TenureID: n.w.rnd.Uint64(), OverridesRules: n.machine.OverridesRules(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
 		n.joinAttempt, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
-		n.sessions.LocalSessions = n.localSessions != nil
 		n.closesProposed = make(map[wire.SessionID]bool)
 		n.w.history.onLeaderElected(n)
 	} else {
 		n.tracef("follows %d", who)
 		n.joinAttempt = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
 		n.follower = zab.NewFollower(zab.FollowerOptions{Self: n.id, Leader: who, Voter: n.servers().IsVoter(n.id), LeaderListed: n.listedRuleOf(n.streams[who]),
-			JoinID: n.joinAttempt, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout},
+			JoinID: n.joinAttempt, InitTimeout: initTimeout},
 			n.position(), n.w.o.PlantedBug.alterAttachedSessions(sortBySession(n.responder.Sessions().AttachedSessions)))
 	}
 	n.clients = sessions.NewClients(n.joinAttempt, n.localSessions != nil)
@@ -220,9 +218,8 @@ func (n *node) endRole(o zab.RoleEnded) {
 		rest = n.follower.RetainedState()
 	}
 	n.tail = rest.UnappliedBatches
-	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion()) && n.w.o.PlantedBug == 0 {
-		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid,
-			rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
+	if rest.AppliedZxid != n.tree.AppliedZxid() && n.w.o.PlantedBug == 0 {
+		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v, but the tree %v", n, rest.AppliedZxid, n.tree.AppliedZxid())
 	}
 	n.upgradedOffline = append(n.upgradedOffline, n.clients.End()...)
 	n.roleID++
@@ -246,12 +243,4 @@ func (n *node) Suspend() {
 func (n *node) shutDown() {
 	n.tracef("retires")
 	n.performNodeEffects(n.machine.Shutdown())
-}
-
-// maxVersionOf returns the highest cluster version that another server supports.
-func (n *node) maxVersionOf(id wire.ServerID) uint8 {
-	if n.w.o.Scenario == OperatorMistakes { // server ids are not unique in the operator scenario
-		return schema.MaxClusterVersion
-	}
-	return n.w.node(id).maxVersion
 }

@@ -19,8 +19,6 @@ const (
 	ServeMovedSession
 	WatchEventAfterReply
 	CommitWithoutAcks
-	RaiseClusterVersionEarly
-	ApplyKeeperOpsBeforeUpgrade
 	ResumeWithoutQuorumCheck
 	ResumeEndedSessions
 	ForgetResumedTimeouts
@@ -169,11 +167,9 @@ var bugDescriptions = [NumPlantedBugs]string{
 	ForgetOldQuorumRules: "a server with new groups or weights forgets the former quorum rules, which other servers still use",
 	LeadBeforeCutover: "servers that follow an Apache ensemble elect a leader before the cutover, " +
 		"once their configuration no longer names that ensemble",
-	ForgetApacheVoterRole:       "after a restart, a server forgets that the Apache ensemble needs its vote to finish the takeover",
-	MemberRunsStandalone:        "a member of an ensemble runs standalone if its configuration lists no other server",
-	CountVotesByOwnFile:         "each server counts votes by its own server.N lines, and connects to any other, as in ZooKeeper",
-	ApplyKeeperOpsBeforeUpgrade: "a server applies ClickHouse Keeper requests before all servers support them",
-	RaiseClusterVersionEarly:    "the leader writes records of a later cluster version before all servers can read them",
+	ForgetApacheVoterRole: "after a restart, a server forgets that the Apache ensemble needs its vote to finish the takeover",
+	MemberRunsStandalone:  "a member of an ensemble runs standalone if its configuration lists no other server",
+	CountVotesByOwnFile:   "each server counts votes by its own server.N lines, and connects to any other, as in ZooKeeper",
 
 	// Bugs at the cutover of a live migration.
 	RestartLowersAcceptedEpoch: "a server that restarts before its first synchronization forgets the epoch that it has accepted since the cutover",

@@ -32,7 +32,7 @@ func (n *node) tickReader() {
 		if at := n.position(); at.NeedSnapshot || at.LostLog {
 			n.w.fail(Durability, "%v serves reads, although its data may be incomplete or wrong: %+v", n, at.LogPosition())
 		}
-		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.PlantedBug.localSessions(n), n.tree.ClusterVersion(), tickInterval, n.now(), n.wall())
+		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.PlantedBug.localSessions(n), tickInterval, n.now(), n.wall())
 	}
 	if n.reader != nil {
 		for _, id := range n.reader.Tick(n.now()) {

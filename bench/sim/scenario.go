@@ -25,7 +25,7 @@ const (
 	CrashAtEveryCrashPoint              // servers crash right after every critical step, such as persisting an epoch
 	LeaderPaused                        // the leader is paused repeatedly
 	ReconnectingClients                 // clients often move to other servers, and their earlier requests arrive late
-	Upgrading                           // a rolling upgrade, with some rollbacks
+	RollingRestarts                     // each server restarts, gracefully or by a crash
 	InterruptedSyncs                    // followers often lose the leader right after truncating their log
 	DeposedLeader                       // the leader is partitioned repeatedly, and notices late that it is deposed
 	LeaderFailsDuringSync               // a new leader fails when only one follower has its history
@@ -121,7 +121,7 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		w.params.crashOdds, w.params.windowBytes = 1, 250
 		w.params.thinkTime, w.params.pipelined = 10*time.Millisecond, 4
 		w.params.networkLatency, w.params.fsyncLatency = 80*time.Millisecond, 2*time.Millisecond
-	case ClickHouse, Upgrading:
+	case ClickHouse, RollingRestarts:
 		w.params.sendsKeeperOps = true
 	case ReconnectingClients:
 		w.params.clientsMove = true
@@ -258,8 +258,8 @@ func (s Scenario) planAccident(w *world) {
 		w.planStandaloneConfig()
 	case ApacheTakeover:
 		w.planTakeover()
-	case Upgrading:
-		w.planUpgrades()
+	case RollingRestarts:
+		w.planRollingRestarts()
 	case Reconfiguring:
 		w.planChanges(w.params.faultsFrom, w.params.faultsUntil)
 	case SelfManagedScaling:

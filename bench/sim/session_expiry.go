@@ -25,7 +25,7 @@ func (n *node) noteReportedConnections(all []peermsg.AttachedSession) {
 
 // keepDeadlines keeps the session timeouts of a leader whose role ends.
 func (n *node) keepDeadlines() {
-	if d := n.sessions.Deadlines(n.now()); d != nil && !n.predatesResubmission() {
+	if d := n.sessions.Deadlines(n.now()); d != nil {
 		n.deadlines = d
 		n.ledUntil = n.now()
 		n.ledEpoch = n.leader.Epoch()

@@ -77,9 +77,6 @@ func (n *node) handleSessionRequest(from wire.ServerID, m peermsg.PeerMessage) {
 // performSessionEffects performs the effects that the session tracker (package sessions) has returned.
 func (n *node) performSessionEffects(effects []sessions.Effect) {
 	for _, f := range effects {
-		if n.predatesResubmission() && isAboutEchoes(f) {
-			continue
-		}
 		switch f := f.(type) {
 		case sessions.Propose:
 			n.order(f.Requests)
@@ -100,14 +97,6 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 			}
 		}
 	}
-}
-
-// isAboutEchoes reports whether an effect is a notice that earlier releases do not send: it asks for echoes, or says
-// that a resumed session needs no claim.
-func isAboutEchoes(f sessions.Effect) bool {
-	send, _ := f.(sessions.Send)
-	notice, isNotice := send.Message.(*peermsg.SessionMovedNotice)
-	return isNotice && notice.Session == 0
 }
 
 // onSessionReply handles the leader's reply to a session request of this server.

@@ -8,10 +8,10 @@ import (
 )
 
 // The scenario Silences has the default timeouts, and one silence after another. In each, some servers exchange no packets
-// with the others. A server may be down meanwhile, the leader may lose its power, and some servers may run release 0.12.0.
+// with the others. A server may be down meanwhile, and the leader may lose its power.
 //
 // The checks know only who could reach whom. If the servers that reach each other include no quorum without the leader, no
-// election can help. If they do, they must have a leader as soon as with release 0.12.0.
+// election can help. If they do, they must have a leader within failoverLimit.
 
 // outage is one silence.
 type outage struct {
@@ -32,10 +32,6 @@ func (w *world) configureSilences() {
 }
 
 func (w *world) planSilences() {
-	isMixed := w.oneIn(3)
-	for _, n := range w.nodes {
-		n.closesSilentLinks = isMixed && w.oneIn(2)
-	}
 	for _, c := range w.clients {
 		if c.id%2 == 0 {
 			c.timeout = int32(patientTimeout.Milliseconds())
@@ -133,8 +129,7 @@ func (w *world) beginSilence(leader, down *node) {
 	case kind == 0 && down == nil && !outlastsSyncLimit && w.oneIn(2):
 		w.loseLeaderDuring(o)
 	default:
-		isMixed := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.closesSilentLinks })
-		w.after(o.lasts, func() { w.endSilence(o, !isMixed && !outlastsSyncLimit) })
+		w.after(o.lasts, func() { w.endSilence(o, !outlastsSyncLimit) })
 	}
 }
 
@@ -179,7 +174,7 @@ func (w *world) mayElectWithout(o *outage) bool {
 	return slices.ContainsFunc(w.nodes, func(n *node) bool { return o.group[n] != o.group[o.leader] && w.hasQuorumAround(o, n) })
 }
 
-// failoverLimit is how long release 0.12.0 may take to replace a silent leader, with the simulator's late ticks.
+// failoverLimit is how long a quorum may take to replace a silent leader, with the simulator's late ticks.
 func (w *world) failoverLimit() time.Duration {
 	p := &w.params
 	return p.peerTimeout + 800*time.Millisecond + 40*p.networkLatency + 20*p.fsyncLatency

@@ -32,15 +32,10 @@ type streamEnd struct {
 	isClosedByPeer bool // this side learns of that once packets reach it
 }
 
-// waitsForSilentLinks reports whether the server's release keeps silent links.
-func (n *node) waitsForSilentLinks() bool {
-	return !n.closesSilentLinks && !n.runsPreviousRelease && n.hasLeases()
-}
-
 func (n *node) startLinkWatch() {
 	p := &n.w.params
 	o := silence.Options{Self: n.id, PeerTimeout: p.peerTimeout}
-	if n.w.o.KeepsSilentLinks && n.waitsForSilentLinks() && n.w.o.PlantedBug != CloseLinksWithoutQuorum {
+	if n.w.o.KeepsSilentLinks && n.hasLeases() && n.w.o.PlantedBug != CloseLinksWithoutQuorum {
 		o.MaxSilence = p.syncTimeout
 	}
 	n.linkWatch = linkWatch{monitor: silence.New(o)}
@@ -80,8 +75,8 @@ func (n *node) observeLink(id wire.ServerID, s *stream) {
 		end.silence = 0
 	}
 	end.silence += heartbeatInterval
-	seen := silence.Link{Now: n.linkClock, Silence: end.silence, Timeout: n.w.params.peerTimeout, PeerWaits: peer.waitsForSilentLinks(),
-		MaxRetransmitPause: n.w.params.maxRetransmitPause, PeerIsCutOff: n.waitsForSilentLinks() && peer.monitor.State().IsCutOff}
+	seen := silence.Link{Now: n.linkClock, Silence: end.silence, Timeout: n.w.params.peerTimeout,
+		MaxRetransmitPause: n.w.params.maxRetransmitPause, PeerIsCutOff: peer.monitor.State().IsCutOff}
 	if standsBy {
 		seen.Timeout += (standbyHeartbeats - 1) * heartbeatInterval
 	}

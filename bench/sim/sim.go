@@ -48,7 +48,7 @@ type Result struct {
 	WatchEvents                           int           // watch events that clients got
 	Reconfigs                             int           // changes of the membership
 	QuorumRuleChanges                     int           // times that a server has replaced its stored quorum rules
-	KeeperWrites, RejectedKeeperWrites    int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
+	KeeperWrites                          int           // ClickHouse Keeper writes that were applied
 	DetectedLogGaps                       int           // gaps in a leader's proposals that a follower detected
 	LostDisks                             int           // disks that self-managed servers lost
 	DivergedServers                       int           // servers with committed records that their leader lacked
@@ -101,7 +101,6 @@ type world struct {
 	joined            time.Duration   // when the last server began to serve
 	written           time.Duration   // when the last record was committed
 	interruptedLeader *node           // the next leader whose synchronization is interrupted: see planPartialSync
-	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
 	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planConfigRollout
 	leadersRules      []quorum.Config // the static quorum rules that leaders have counted by
 	outage            *outage         // the present silence of the scenario Silences, or nil

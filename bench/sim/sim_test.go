@@ -119,7 +119,6 @@ func (r *Result) add(o Result) {
 	r.UpgradedSessions += o.UpgradedSessions
 	r.ReadOnlySessions += o.ReadOnlySessions
 	r.KeeperWrites += o.KeeperWrites
-	r.RejectedKeeperWrites += o.RejectedKeeperWrites
 	r.DetectedLogGaps += o.DetectedLogGaps
 	r.LostDisks += o.LostDisks
 	r.FencedServers += o.FencedServers
@@ -245,14 +244,6 @@ func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
-	}
-}
-
-// TestSim_UpgradesKeepMixedVersionsConsistent: servers of two versions work together during a rolling upgrade.
-// ClickHouse Keeper requests arrive both before and after their cluster version is active.
-func TestSim_UpgradesKeepMixedVersionsConsistent(t *testing.T) {
-	if sum := runScenario(t, Upgrading, 40); sum.RejectedKeeperWrites == 0 || sum.KeeperWrites == 0 {
-		t.Errorf("some kinds of events never occurred: %+v", sum)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // fileLines returns the server's server.N lines, or the membership file of a self-managed member.
@@ -33,7 +32,7 @@ func (n *node) loadView() {
 	if n.view, err = start.View(); err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
-	if n.maxVersion < schema.MaxClusterVersion || n.w.o.PlantedBug == CountVotesByOwnFile { // as an earlier release does
+	if n.w.o.PlantedBug == CountVotesByOwnFile {
 		n.view = membership.NewView(start.Facts, n.file, nil, membership.View{})
 	}
 }

@@ -105,10 +105,5 @@ func (c *client) noteGivenUp() {
 
 // ordersEarlierWrites reports whether the promise about late writes applies to a client that has moved to this connection.
 func (c *conn) ordersEarlierWrites() bool {
-	return !c.readOnly && !c.node.predatesResubmission() && c.node.hasLeases()
-}
-
-// predatesResubmission reports whether the server's connections neither resubmit writes nor claim sessions.
-func (n *node) predatesResubmission() bool {
-	return n.runsPreviousRelease || n.maxVersion < schema.MaxClusterVersion
+	return !c.readOnly && c.node.hasLeases()
 }

@@ -9,7 +9,6 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
@@ -39,11 +38,6 @@ func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 		return peermsg.Hello{QuorumGroups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true},
 			{ID: 3, Voter: true}}}
 	}
-	soleVoter := func(groups string, version uint8) peermsg.Hello {
-		h := peermsg.Hello{QuorumGroups: groups, Members: Members(voters(3))}
-		h.ClusterVersions.High = version
-		return h
-	}
 	const heavy = "group.1=1:2:3\nweight.3=3\n"
 	for name, c := range map[string]struct {
 		peer     peermsg.Hello
@@ -52,9 +46,7 @@ func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 		"same rule":                 {hello("", 0), false},
 		"one server is a quorum":    {hello(heavy, 0), true},
 		"after a reconfiguration":   {hello(heavy, 5), false},
-		"other voters":              {soleVoter("", schema.ClusterVersionQuorumGroups), true},
-		"a release without groups":  {soleVoter(peermsg.QuorumGroupsUnknown, schema.ClusterVersionQuorumGroups-1), true},
-		"groups that are not sent":  {soleVoter(peermsg.QuorumGroupsUnknown, schema.ClusterVersionQuorumGroups), false},
+		"other voters":              {peermsg.Hello{Members: Members(voters(3))}, true},
 		"groups that do not decode": {hello("group.1=x", 0), true},
 	} {
 		if err := CheckQuorumRule(hello("", 0), c.peer); (err != nil) != c.rejected {
@@ -82,7 +74,7 @@ func TestLeaderSetsVoters_ExcludesServersThatCountByTheirFile(t *testing.T) {
 		"data without stored rules": {member, peermsg.Hello{File: empty.File, StoredData: data}, false},
 		"a standalone clone":        {member, withLog(peermsg.LogFingerprint{Zxid: 1}), true},
 		"a member without rules":    {member, withLog(peermsg.LogFingerprint{}), false},
-		"an earlier release":        {member, peermsg.Hello{}, false},
+		"a self-managed server":     {member, peermsg.Hello{}, false},
 	} {
 		if LeaderSetsVoters(c.a, c.b) != c.want || LeaderSetsVoters(c.b, c.a) != c.want {
 			t.Errorf("%s: want %t in both directions", name, c.want)
@@ -140,10 +132,9 @@ func TestListedRule_IsKnownOnlyIfTheHelloTellsTheFile(t *testing.T) {
 		want  quorum.Config
 	}{
 		"the file's lines":           {peermsg.Hello{Members: members, File: peermsg.ConfigFile{Lines: "server.1=a:2888:3888\n"}}, voters(1)},
-		"an earlier release":         {peermsg.Hello{Members: members}, voters(1, 2)},
+		"a self-managed server":      {peermsg.Hello{Members: members}, voters(1, 2)},
 		"a voter that is sent twice": {peermsg.Hello{Members: append(members, members[0])}, voters(1, 2)},
 		"a dynamic configuration":    {hello: peermsg.Hello{Members: members, ConfigVersion: 5}},
-		"groups that are not sent":   {hello: peermsg.Hello{Members: members, QuorumGroups: peermsg.QuorumGroupsUnknown}},
 	} {
 		want := c.want.QuorumRuleText()
 		files := FilesOf([]*peermsg.Hello{&c.hello})

@@ -78,8 +78,8 @@ func TestAssess_LiveMigrationIsHealthyUntilAMemberIsFoundDown(t *testing.T) {
 	if r.Status != Healthy || len(r.Problems) != 0 || r.CanStopSelf(1) != nil {
 		t.Errorf("got %+v; want healthy, and safe to stop", r)
 	}
-	if _, err := r.LeadershipTransferTarget(wire.Nobody); err == nil || r.CanFinalizeUpgrade(1) == nil {
-		t.Error("a leadership transfer or a finalization is allowed without a leader")
+	if _, err := r.LeadershipTransferTarget(wire.Nobody); err == nil {
+		t.Error("a leadership transfer is allowed without a leader")
 	}
 	r.SetMigrationState(9, Down)
 	if r.Voters != 3 || r.Members[0].State != Serving || r.Members[1].State != Unknown {

@@ -95,15 +95,6 @@ func TestAssess_ToleranceAssumesTheWorstFailure(t *testing.T) {
 	}
 }
 
-func TestCanFinalize_NamesTheBlockingServer(t *testing.T) {
-	earlier := with(view(3, 0, 2, 3), func(v *View) { v.Members[1].MaxClusterVersion = schema.ClusterVersionOfPreviousRelease })
-	for want, v := range map[string]View{"server 4 is down": view(3, 1, 2, 3), "server 2 runs an earlier release": earlier} {
-		if err := Assess(v).CanFinalizeUpgrade(schema.MaxClusterVersion); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("CanFinalizeUpgrade = %v, want %q", err, want)
-		}
-	}
-}
-
 func TestTransferTarget_IsAHealthyVoter(t *testing.T) {
 	r := Assess(view(3, 1, 3, 4))
 	for asked, want := range map[wire.ServerID]wire.ServerID{wire.Nobody: 3, 1: 1, 2: wire.Nobody, 3: 3, 4: wire.Nobody, 5: wire.Nobody} {
@@ -214,14 +205,6 @@ func TestAssess_ShowsOnlyWhatALeaderHasReportedRecently(t *testing.T) {
 		if got := fmt.Sprintf("%s, %d behind, unlinked %v, %d ms old", m.State, m.LagWrites, m.Unlinked, r.ReportAgeMillis); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-	}
-}
-
-func TestAssess_OneMemberHoldsTheClusterVersion(t *testing.T) {
-	v := view(3, 0, 2, 3)
-	v.Members[1].PinsClusterVersion = true
-	if !Assess(v).ClusterVersionHeld {
-		t.Error("the cluster version is not held")
 	}
 }
 

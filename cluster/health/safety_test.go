@@ -7,8 +7,6 @@ import (
 
 	"troupe/cluster/quorum"
 	"troupe/wire"
-	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 func safeToStop(r Report) (safe []wire.ServerID) {
@@ -82,28 +80,7 @@ func TestAllowsChange_DoesNotReplaceAHealthyVoterOfAnEnsembleThatCannotElect(t *
 	}
 }
 
-func TestCanFinalizeUpgrade_NeedsEveryMemberIntactUnderItsOwnLeader(t *testing.T) {
-	healthy := view(3, 0, 2, 3)
-	for name, c := range map[string]struct {
-		view    View
-		allowed bool
-	}{
-		"healthy":           {healthy, true},
-		"lagging":           {with(view(3, 0, 2, 3), func(v *View) { v.Progress[0].LagNanos = int64(time.Minute) }), true},
-		"no leader":         {with(healthy, func(v *View) { v.Leader = wire.Nobody }), false},
-		"a lost disk":       {faulty(healthy, peermsg.ServerDiskFault{Server: 3, Fault: peermsg.DiskLost}), false},
-		"follows ZooKeeper": {with(view(1, 0), func(v *View) { v.FollowsZooKeeper = true }), false},
-	} {
-		if err := Assess(c.view).CanFinalizeUpgrade(schema.MaxClusterVersion); (err == nil) != c.allowed {
-			t.Errorf("%s: got %v, want allowed = %t", name, err, c.allowed)
-		}
-	}
-}
-
-func TestLeadershipTransferTarget_IsAVoterThatTheLeaderCanName(t *testing.T) {
-	leaderSupports := func(version uint8) View {
-		return with(asFollower(view(3, 0, 2, 3), 0), func(v *View) { v.Members[0].MaxClusterVersion = version })
-	}
+func TestLeadershipTransferTarget_IsAServingVoter(t *testing.T) {
 	lagOf := func(i int) View {
 		return with(view(3, 1, 2, 3, 4), func(v *View) {
 			v.Progress[0].LagNanos = int64(time.Second)
@@ -116,16 +93,12 @@ func TestLeadershipTransferTarget_IsAVoterThatTheLeaderCanName(t *testing.T) {
 		view         View
 		asked, wants wire.ServerID
 	}{
-		"the voter with the least lag":      {lagOf(0), wire.Nobody, 3},
-		"the same, if it comes first":       {lagOf(1), wire.Nobody, 2},
-		"no other voter":                    {view(1, 1, 2), wire.Nobody, refused},
-		"no quorum":                         {view(5, 0, 2), 2, refused},
-		"follows ZooKeeper":                 {with(view(3, 0), func(v *View) { v.FollowsZooKeeper = true }), 1, refused},
-		"a leader that cannot transfer":     {leaderSupports(schema.ClusterVersionLeaderTransfer - 1), 2, refused},
-		"a leader that knows only senders":  {leaderSupports(schema.ClusterVersionLeaderTransfer), 3, refused},
-		"the same, and nobody is named":     {with(leaderSupports(schema.ClusterVersionLeaderTransfer), func(v *View) { v.Self = 3 }), wire.Nobody, 3},
-		"the first leader that knows names": {leaderSupports(schema.ClusterVersionLeaderTransferTarget), 3, 3},
-		"the same, and the sender is named": {leaderSupports(schema.ClusterVersionLeaderTransfer), 2, 2},
+		"the voter with the least lag": {lagOf(0), wire.Nobody, 3},
+		"the same, if it comes first":  {lagOf(1), wire.Nobody, 2},
+		"no other voter":               {view(1, 1, 2), wire.Nobody, refused},
+		"no quorum":                    {view(5, 0, 2), 2, refused},
+		"follows ZooKeeper":            {with(view(3, 0), func(v *View) { v.FollowsZooKeeper = true }), 1, refused},
+		"a named voter":                {asFollower(view(3, 0, 2, 3), 0), 3, 3},
 	} {
 		if got, err := Assess(c.view).LeadershipTransferTarget(c.asked); got != c.wants || (err != nil) != (c.wants == refused) {
 			t.Errorf("%s: got %d, %v; want %d", name, got, err, c.wants)

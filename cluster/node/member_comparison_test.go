@@ -168,27 +168,6 @@ func TestLinkedMembers_LeaderWhoseDiskLacksItsOwnTenureIsNotReported(t *testing.
 	}
 }
 
-// Release 0.3.0 sends the history that its disk has, which lacks the current tenure while the disk is slow.
-func TestLinkedMembers_AcceptAHistoryThatLagsBehindTheAppliedRecords(t *testing.T) {
-	for _, applied := range []wire.Zxid{z(2, 1), z(2, 9)} {
-		f := newFollower()
-		f.state.History = f.state.History.AppendAfter(z(1, 50), peermsg.LeaderTenure{First: 2, Number: 22})
-		f.state.CurrentEpoch = 2
-		f.state.AppliedZxid = z(2, 5)
-		f.state.LastZxid = z(2, 5)
-		sent, err := json.Marshal(with(otherFollower(), func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.ConfirmedTenure = applied, 0 }))
-		var received peermsg.SplitBrainInfo
-		if err != nil || json.Unmarshal(sent, &received) != nil {
-			t.Fatalf("cannot transmit %s: %v", sent, err)
-		}
-		if reports := f.run(t, 30, &received); len(reports) != 0 {
-			t.Errorf("at zxid %v: reports = %+v, want none", applied, reports)
-		}
-		if verdict := CompareLineage(f.Status().Lineage(f.state), received); verdict != Compatible {
-			t.Errorf("at zxid %v: the handshake's verdict is %v, want Compatible", applied, verdict)
-		}
-	}
-}
 
 func TestLinkedMembers_DialOnceAMinuteWhileAllIsWell(t *testing.T) {
 	f := newFollower()

@@ -105,45 +105,6 @@ func TestStandaloneData_WithoutARecordAreKeptIfTheLeaderHasTheSameImport(t *test
 	}
 }
 
-func TestLateClone_AsksOnlyALeaderOfAnEarlierReleaseForTheSnapshotFirst(t *testing.T) {
-	imported := peermsg.EpochHistory{{Number: 7}, {First: 2, Number: 7}}
-	grown := imported.AppendAfter(z(2, 9), peermsg.LeaderTenure{First: 3, Number: 8})
-	for name, c := range map[string]struct {
-		last, leadersLast, comparesFrom wire.Zxid
-		isFirst                         bool
-	}{
-		"an earlier release":           {last: z(2, 5), leadersLast: z(3, 1), isFirst: true},
-		"it may have no quorum yet":    {last: z(2, 5), leadersLast: z(2, 9)},
-		"the clone has no record":      {last: z(2, 0), leadersLast: z(3, 1)},
-		"this release, trimmed":        {last: z(2, 5), leadersLast: z(3, 1), comparesFrom: z(2, 7)},
-		"this release, which compares": {last: z(2, 5), leadersLast: z(3, 1), comparesFrom: 1},
-	} {
-		m, f := New(Options{Self: self}), facts(1, 2, self)
-		f.LastZxid = c.last
-		f.History = imported
-		f.StandaloneLog = peermsg.LogFingerprint{Zxid: c.last, LastRecordHash: 1}
-		m.OnLinkLineage(f, other, peermsg.SplitBrainInfo{LastZxid: c.leadersLast, EpochHistory: grown, ComparesFrom: c.comparesFrom})
-		disk := zab.DiskState{CountsByFile: true, AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: c.last, History: imported, LogIntact: true}
-		asks := func() bool {
-			m.OnLogFlushed(disk)
-			m.Elected(m.lastElectionID, other)
-			defer m.RoleEnded(zab.RoleEnded{})
-			return m.NeedSnapshotFirst()
-		}
-		if got := asks(); got != c.isFirst {
-			t.Errorf("%s: NeedSnapshotFirst = %t, want %t", name, got, c.isFirst)
-		}
-		disk.CountsByFile = false // the leader's rules have arrived, but the transfer has failed
-		if got := asks(); got != c.isFirst {
-			t.Errorf("%s: in the second attempt, NeedSnapshotFirst = %t, want %t", name, got, c.isFirst)
-		}
-		disk.ClusterID = "e"
-		if asks() {
-			t.Errorf("%s: a member asks for the snapshot first", name)
-		}
-	}
-}
-
 // An election between two imports would drop the writes that one of them had before its import.
 func TestCompareLineage_ImportsDifferOnlyBetweenTwoStandaloneLogs(t *testing.T) {
 	imported := peermsg.SplitBrainInfo{EpochHistory: peermsg.EpochHistory{{Number: 7}, {First: 2, Number: 7}},

@@ -69,15 +69,13 @@ func (c *Clients) End() (created []wire.SessionID) {
 	return created
 }
 
-// Admit attaches a connection to a session. It returns either the answer or a request for the leader. The second
-// argument is the cluster version of the last record applied here. If local sessions are enabled, new sessions are
-// local only from schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
-func (c *Clients) Admit(q *Admit, clusterVersion uint8, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
+// Admit attaches a connection to a session. It returns either the answer or a request for the leader.
+func (c *Clients) Admit(q *Admit, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
 	switch {
 	case c.ended:
 		return nil, nil
 	case c.localSessions != nil:
-		if a := c.localSessions.Admit(q, clusterVersion >= schema.ClusterVersionLocalSessions, now); a != nil {
+		if a := c.localSessions.Admit(q, now); a != nil {
 			return a, nil
 		}
 	case q.PasswordUnverified:

@@ -11,11 +11,10 @@ import (
 // TestClients_RouteLocalAndGlobalSessions: the server handles its local sessions itself, and forwards all others to the
 // leader. After End it answers nothing, since the session may continue under the next leader.
 func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
-	const inForce = schema.ClusterVersionLocalSessions
 	local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	c := NewClients(7, true)
 	c.OwnLocalSessions(local, 0)
-	a, ask := c.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, inForce, 0)
+	a, ask := c.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, 0)
 	mine, ok := a.(Attach)
 	if !ok || ask != nil {
 		t.Fatalf("new session: answer = %+v, forwarded = %+v; want a local Attach", a, ask)
@@ -24,18 +23,16 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 	for name, x := range map[string]struct {
 		clients *Clients
 		q       Admit
-		inForce uint8
 		asks    bool
 		answer  Answer
 	}{
-		"new, under rules without local sessions": {c, Admit{}, inForce - 1, true, nil},
-		"of the ensemble":                         {c, Admit{Session: 8}, inForce, true, nil},
-		"unknown everywhere":                      {c, Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
-		"new, without local sessions":             {NewClients(7, false), Admit{}, inForce, true, nil},
+		"of the ensemble":             {c, Admit{Session: 8}, true, nil},
+		"unknown everywhere":          {c, Admit{Conn: 4, Session: 8, PasswordUnverified: true}, false, RefuseSession{4}},
+		"new, without local sessions": {NewClients(7, false), Admit{}, true, nil},
 		"unknown, without local sessions": {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true},
-			inForce, false, RefuseSession{4}},
+			false, RefuseSession{4}},
 	} {
-		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinAttemptID != 7 {
+		if a, ask := x.clients.Admit(&x.q, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinAttemptID != 7 {
 			t.Errorf("%s: got answer %+v and forwarded request %+v, want answer %+v and forwarded = %t", name, a, ask, x.answer, x.asks)
 		}
 	}
@@ -45,7 +42,7 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 	c.End()
 	for _, unchecked := range []bool{false, true} {
 		q := &Admit{Session: mine.Session, Password: []byte("a"), PasswordUnverified: unchecked}
-		if a, ask := c.Admit(q, inForce, 0); a != nil || ask != nil {
+		if a, ask := c.Admit(q, 0); a != nil || ask != nil {
 			t.Errorf("after End: answer = %+v, forwarded = %+v; want neither", a, ask)
 		}
 	}
@@ -71,7 +68,6 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 // upgrade has committed by the time this server serves again, under whichever leader, the session must not become local
 // again.
 func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
-	const inForce = schema.ClusterVersionLocalSessions
 	for name, x := range map[string]struct{ earlier, present bool }{
 		"not created":                              {false, false},
 		"created in the term that serves":          {false, true},
@@ -80,7 +76,7 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 		first := NewClients(7, true)
 		first.OwnLocalSessions(local, 0)
-		answer, _ := first.Admit(&Admit{TimeoutMillis: 60_000, Password: []byte("a")}, inForce, 0)
+		answer, _ := first.Admit(&Admit{TimeoutMillis: 60_000, Password: []byte("a")}, 0)
 		s := answer.(Attach)
 		ephemeral := schema.Record{Op: wire.OpCreate, Session: s.Session, SessionGeneration: s.Generation}
 		if passed := first.FilterWrites([]schema.Record{ephemeral}); len(passed) != 2 || passed[0].Op != wire.OpCreateSession {
@@ -106,56 +102,10 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 			t.Errorf("%s: OwnLocalSessions of the next role did not succeed exactly once", name)
 		}
 		back := &Admit{Session: s.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
-		answer, _ = next.Admit(back, inForce, 0)
+		answer, _ = next.Admit(back, 0)
 		if _, attached := answer.(Attach); attached == (x.earlier || x.present) {
 			t.Errorf("%s: got answer %+v, want attached = %t", name, answer, !attached)
 		}
-	}
-}
-
-// versions is a fake Learners with a settable highest supported cluster version and applied cluster version.
-type versions struct {
-	learners
-	supportedVersion, applied *uint8
-}
-
-func (v versions) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerID) {
-	return *v.supportedVersion, nil, nil
-}
-func (v versions) AppliedClusterVersion() uint8 { return *v.applied }
-
-// TestLeader_RaisesClusterVersionWhenIdle: a single no-op record activates the cluster version for local sessions once
-// all members support it.
-func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
-	supportedVersion, inForce := uint8(schema.ClusterVersionLocalSessions-1), uint8(schema.ClusterVersionLocalSessions-1)
-	servers := versions{supportedVersion: &supportedVersion, applied: &inForce}
-	begin := func(local bool) (*Leader, []Effect) {
-		l := NewLeader(1, servers)
-		l.LocalSessions = local
-		if early := l.RaiseClusterVersion(nil); len(early) != 0 {
-			t.Errorf("effects before Initialize = %+v, want none", early)
-		}
-		return l, l.Initialize(SessionList{Epoch: 1, TickInterval: time.Second}, 0, nil)
-	}
-	l, out := begin(true)
-	out = l.RaiseClusterVersion(out)
-	if len(out) != 0 {
-		t.Errorf("effects before all servers support the version = %+v, want none", out)
-	}
-	supportedVersion++
-	out = l.RaiseClusterVersion(l.RaiseClusterVersion(nil))
-	if o, ok := out[0].(Propose); !ok || len(out) != 1 || len(o.Requests) != 1 || o.Requests[0].Op != wire.OpError {
-		t.Errorf("effects = %+v, want the proposal of one no-op record", out)
-	}
-	if _, out := begin(false); len(out) != 0 {
-		t.Errorf("effects without local sessions = %+v, want none", out)
-	}
-	if _, out := begin(true); len(out) != 1 {
-		t.Errorf("effects under the next leader = %+v, want one proposal", out)
-	}
-	inForce++
-	if _, out := begin(true); len(out) != 0 {
-		t.Errorf("effects once the version is active = %+v, want none", out)
 	}
 }
 
@@ -168,7 +118,7 @@ func TestClients_LeaveGlobalSessionsToTheLeader(t *testing.T) {
 			t.Errorf("local sessions = %t: a touch or a close does not reach the leader", localSessions)
 		}
 		expired := &Admit{Session: 8, TimeoutMillis: 1000, PasswordUnverified: true, NotFoundAfterSync: true}
-		if a, _ := c.Admit(expired, schema.ClusterVersionLocalSessions, 0); a != (RefuseSession{}) {
+		if a, _ := c.Admit(expired, 0); a != (RefuseSession{}) {
 			t.Errorf("local sessions = %t: an expired session with an empty password gets %+v", localSessions, a)
 		}
 	}
@@ -187,7 +137,7 @@ func TestClients_ExpireOnlySilentLocalSessionsOfARunningRole(t *testing.T) {
 		c := NewClients(7, true)
 		c.OwnLocalSessions(NewLocal(3, tick, 0, 0), 0)
 		c.OnConnectionsRouted(0)
-		a, _ := c.Admit(&Admit{TimeoutMillis: 1000}, schema.ClusterVersionLocalSessions, 0)
+		a, _ := c.Admit(&Admit{TimeoutMillis: 1000}, 0)
 		expired := 0
 		for now := tick; now < 3*time.Second; now += tick {
 			x.eachTick(c, a.(Attach).Session, now)

@@ -20,10 +20,6 @@ type learners struct {
 func (l learners) IsServing(id wire.ServerID, join peermsg.JoinAttemptID) bool {
 	return l.joins[id] == join
 }
-func (learners) AppliedClusterVersion() uint8 { return 0 }
-func (learners) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerID) {
-	return 0, nil, nil
-}
 func (l learners) QuorumIsServing() bool { return l.backed }
 
 func (learners) HasSilentLearner() bool { return false }

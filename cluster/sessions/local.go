@@ -43,9 +43,9 @@ const localMarker = 1 << 15
 // MayBeLocal reports whether a session may have been created as a local one, on any server.
 func MayBeLocal(id wire.SessionID) bool { return id&localMarker != 0 }
 
-// Admit attaches a connection to a local session, creating one if the client asks for a new session and new sessions
-// are to be local. It returns nil if the request must go to the leader.
-func (l *Local) Admit(q *Admit, createLocal bool, now time.Duration) Answer {
+// Admit attaches a connection to a local session, creating one if the client asks for a new session.
+// It returns nil if the request must go to the leader.
+func (l *Local) Admit(q *Admit, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
 		l.remove(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
 	} else if upgrading && q.NotFoundAfterSync && bytes.Equal(s.Password, q.Password) {
@@ -55,8 +55,7 @@ func (l *Local) Admit(q *Admit, createLocal bool, now time.Duration) Answer {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
 	}
-	newLocalSession := q.Session == 0 && createLocal
-	if q.PasswordUnverified || newLocalSession {
+	if q.PasswordUnverified || q.Session == 0 {
 		return l.LocalTable.Admit(q, now)
 	}
 	return nil

@@ -13,26 +13,23 @@ import (
 // forwarded to the leader.
 func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
-	admit := func(q *Admit, keep bool) Attach {
+	admit := func(q *Admit) Attach {
 		t.Helper()
 		q.TimeoutMillis = 1000
-		a, ok := l.Admit(q, keep, 0).(Attach)
+		a, ok := l.Admit(q, 0).(Attach)
 		if !ok {
 			t.Fatalf("%+v is not admitted", q)
 		}
 		return a
 	}
-	if a := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, false, 0); a != nil {
-		t.Errorf("answer for a new global session = %+v, want nil", a)
-	}
-	if a := l.Admit(&Admit{Session: 7, TimeoutMillis: 1000}, true, 0); a != nil {
+	if a := l.Admit(&Admit{Session: 7, TimeoutMillis: 1000}, 0); a != nil {
 		t.Errorf("answer for an existing global session = %+v, want nil", a)
 	}
-	if a := l.Admit(&Admit{Conn: 5, Session: 7, PasswordUnverified: true}, true, 0); a != (RefuseSession{5}) {
+	if a := l.Admit(&Admit{Conn: 5, Session: 7, PasswordUnverified: true}, 0); a != (RefuseSession{5}) {
 		t.Errorf("answer for an unknown session = %+v, want RefuseSession", a)
 	}
-	first := admit(&Admit{Password: []byte("a")}, true)
-	second := admit(&Admit{Session: first.Session, Password: []byte("a"), PasswordUnverified: true}, true)
+	first := admit(&Admit{Password: []byte("a")})
+	second := admit(&Admit{Session: first.Session, Password: []byte("a"), PasswordUnverified: true})
 	id := first.Session
 	request := func(a Attach, x wire.Xid, op wire.OpCode, f schema.RecordFlags) schema.Record {
 		return schema.Record{Op: op, Session: id, SessionGeneration: a.Generation, Cxid: x, Flags: f}
@@ -61,10 +58,10 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	}
 	pass("a write behind it", []schema.Record{request(second, 5, wire.OpSetData, 0)}, request(second, 5, wire.OpSetData, 0))
 	pass("another write of an earlier connection", nil, local(first, 2))
-	third := admit(&Admit{Password: []byte("b")}, true)
+	third := admit(&Admit{Password: []byte("b")})
 	id = third.Session
 	pass("a close", []schema.Record{local(third, 1)}, local(third, 1), request(third, 2, wire.OpCloseSession, schema.FlagLocalSession))
-	admit(&Admit{Password: []byte("c")}, true)
+	admit(&Admit{Password: []byte("c")})
 	for now := time.Duration(0); now < 3*time.Second; now += 100 * time.Millisecond {
 		l.Tick(now)
 	}
@@ -104,7 +101,7 @@ func TestLeader_LocalSessionBecomesGlobal(t *testing.T) {
 func TestLocalSessions_GetTheirFullTimeoutFromANewRole(t *testing.T) {
 	const tick, timeout, change = 100 * time.Millisecond, 4 * time.Second, 6 * time.Second
 	local := NewLocal(3, tick, 0, 1_700_000_000_000)
-	local.Admit(&Admit{TimeoutMillis: int32(timeout.Milliseconds())}, true, 0)
+	local.Admit(&Admit{TimeoutMillis: int32(timeout.Milliseconds())}, 0)
 	role := NewClients(1, true)
 	role.OwnLocalSessions(local, 0)
 	now := tick
@@ -123,7 +120,7 @@ func TestLocalSessions_KeepTheirMarkerWhenTheCounterOverflows(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	var last wire.SessionID
 	for i := range 3 * localMarker {
-		id := l.Admit(&Admit{TimeoutMillis: 1000}, true, 0).(Attach).Session
+		id := l.Admit(&Admit{TimeoutMillis: 1000}, 0).(Attach).Session
 		if !MayBeLocal(id) || id <= last {
 			t.Fatalf("session %d has the id %v after %v, want a higher one with the marker", i, id, last)
 		}

@@ -16,10 +16,9 @@ type ReadOnlySessions struct {
 }
 
 // NewReadOnlySessions returns the sessions for read-only mode. local holds the server's local sessions and may be nil.
-// The third argument is the cluster version of the last record applied. The other parameters are those of
-// NewLocalTable.
-func NewReadOnlySessions(self wire.ServerID, local *Local, clusterVersion uint8, tick, now time.Duration, wall int64) *ReadOnlySessions {
-	if local == nil || clusterVersion < schema.ClusterVersionLocalSessions { // some member may be unable to read a local session's later writes
+// The other parameters are those of NewLocalTable.
+func NewReadOnlySessions(self wire.ServerID, local *Local, tick, now time.Duration, wall int64) *ReadOnlySessions {
+	if local == nil {
 		return &ReadOnlySessions{LocalTable: NewLocalTable(self, tick, now, wall)}
 	}
 	local.pause()

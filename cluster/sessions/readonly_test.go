@@ -15,7 +15,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	local := NewLocal(3, 200*time.Millisecond, 0, start)
 	open := func(password string) wire.SessionID {
 		t.Helper()
-		a, ok := local.Admit(&Admit{TimeoutMillis: 1000, Password: []byte(password)}, true, 0).(Attach)
+		a, ok := local.Admit(&Admit{TimeoutMillis: 1000, Password: []byte(password)}, 0).(Attach)
 		if !ok {
 			t.Fatal("no new session")
 		}
@@ -26,7 +26,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}})
 
 	now := 10 * time.Second // far beyond the timeouts; the clients could not reconnect during this time
-	r := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, now, 0)
+	r := NewReadOnlySessions(3, local, time.Second, now, 0)
 	admit := func(id wire.SessionID, password string) Answer {
 		return r.Admit(&Admit{Conn: 5, Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: id != 0}, now)
 	}
@@ -69,7 +69,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	c.OwnLocalSessions(local, now)
 	c.OnConnectionsRouted(now)
 	for id, password := range map[wire.SessionID]string{returns: "a", absent: "c", fresh.Session: "e"} {
-		a, _ := c.Admit(&Admit{Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: true}, schema.ClusterVersionLocalSessions, now)
+		a, _ := c.Admit(&Admit{Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: true}, now)
 		if a, ok := a.(Attach); !ok || a.Session != id {
 			t.Errorf("session %v was lost when read-only mode ended: %+v", id, a)
 		}
@@ -83,27 +83,20 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	}
 }
 
-// TestReadOnly_SessionsEndWithTheModeUnlessLocal: sessions end with read-only mode if local sessions are disabled, or
-// if the cluster version does not support them.
-func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
-	local := NewLocal(3, 200*time.Millisecond, 0, 0)
-	for what, r := range map[string]*ReadOnlySessions{
-		"no local sessions":  NewReadOnlySessions(3, nil, schema.ClusterVersionLocalSessions, time.Second, 0, 0),
-		"an earlier version": NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions-1, time.Second, 0, 0),
-	} {
-		a, ok := r.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, 0).(Attach)
-		if !ok || local.Len() != 0 {
-			t.Errorf("%s: got %+v and %d local sessions, want an Attach and no local session", what, a, local.Len())
-		}
-		if over := append(r.Tick(time.Second), r.Tick(2*time.Second)...); len(over) != 1 || over[0] != a.Session {
-			t.Errorf("%s: expired sessions = %v, want only %v", what, over, a.Session)
-		}
+func TestReadOnly_SessionsExpireIfLocalSessionsAreDisabled(t *testing.T) {
+	r := NewReadOnlySessions(3, nil, time.Second, 0, 0)
+	a, ok := r.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, 0).(Attach)
+	if !ok {
+		t.Fatal("no new session")
+	}
+	if over := append(r.Tick(time.Second), r.Tick(2*time.Second)...); len(over) != 1 || over[0] != a.Session {
+		t.Errorf("expired sessions = %v, want only %v", over, a.Session)
 	}
 }
 
 func TestReadOnlySessions_AdmitANewClientWithoutAPassword(t *testing.T) {
 	local, _ := upgradingSession()
-	a := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, 0, 0).Admit(&Admit{TimeoutMillis: 1000}, 0)
+	a := NewReadOnlySessions(3, local, time.Second, 0, 0).Admit(&Admit{TimeoutMillis: 1000}, 0)
 	if _, attached := a.(Attach); !attached {
 		t.Errorf("answer = %#v, want a new session", a)
 	}

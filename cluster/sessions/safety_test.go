@@ -55,7 +55,7 @@ func TestForwarder_AttachesAConnectionOnlyByItsOwnReply(t *testing.T) {
 // upgradingSession returns a local session whose upgrade has been sent to the leader.
 func upgradingSession() (*Local, Attach) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
-	a := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("right")}, true, 0).(Attach)
+	a := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("right")}, 0).(Attach)
 	l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}})
 	return l, a
 }
@@ -63,7 +63,7 @@ func upgradingSession() (*Local, Attach) {
 func TestLocalSessions_ALostUpgradeIsResumedOnlyByItsOpenSession(t *testing.T) {
 	resume := func(l *Local, a Attach, password string) bool {
 		q := &Admit{Session: a.Session, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: true, NotFoundAfterSync: true}
-		_, attached := l.Admit(q, true, 0).(Attach)
+		_, attached := l.Admit(q, 0).(Attach)
 		return attached
 	}
 	write := func(op wire.OpCode) func(*Local, Attach) {
@@ -82,7 +82,7 @@ func TestLocalSessions_ALostUpgradeIsResumedOnlyByItsOpenSession(t *testing.T) {
 		"an earlier local write":  {commit(wire.OpSetData), true},
 		"a close":                 {write(wire.OpCloseSession), false},
 		"the upgrade's commit":    {commit(wire.OpCreateSession), false},
-		"a resumption as global":  {func(l *Local, a Attach) { l.Admit(&Admit{Session: a.Session}, true, 0) }, false},
+		"a resumption as global":  {func(l *Local, a Attach) { l.Admit(&Admit{Session: a.Session}, 0) }, false},
 		"another client's resume": {func(l *Local, a Attach) { resume(l, a, "wrong") }, true},
 	} {
 		l, a := upgradingSession()

@@ -13,7 +13,7 @@ import (
 // not in the tree.
 func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
-	a, ok := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, true, 0).(Attach)
+	a, ok := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, 0).(Attach)
 	if !ok {
 		t.Fatal("no new session")
 	}
@@ -31,12 +31,12 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 		"the tree has not been asked again": {Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true},
 		"with another password":             {Session: id, TimeoutMillis: 1000, Password: []byte("b"), PasswordUnverified: true, NotFoundAfterSync: true},
 	} {
-		if got := l.Admit(q, true, 0); got != (RefuseSession{}) {
+		if got := l.Admit(q, 0); got != (RefuseSession{}) {
 			t.Errorf("%s: answer = %+v, want RefuseSession", name, got)
 		}
 	}
 	back := &Admit{Session: id, TimeoutMillis: 1000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
-	b, ok := l.Admit(back, true, 0).(Attach)
+	b, ok := l.Admit(back, 0).(Attach)
 	if !ok || b.Session != id || b.Generation <= a.Generation || !l.Touch(id, 0) {
 		t.Fatalf("the client could not resume its session: %+v", b)
 	}
@@ -46,7 +46,7 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 			t.Errorf("sessions %v expired locally although they may have become global", over)
 		}
 	}
-	if got := l.Admit(back, true, 3*time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
+	if got := l.Admit(back, 3*time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
 		t.Errorf("after the timeout: answer = %+v with %d upgrading sessions, want RefuseSession and none", got, len(l.upgrading))
 	}
 }
@@ -57,14 +57,14 @@ func TestLocal_SessionStaysGlobalIfItsUpgradeIsResubmittedDuringAReconnect(t *te
 	l, a := upgradingSession()
 	l.noteRoleChange()
 	back := &Admit{Conn: 2, Session: a.Session, TimeoutMillis: 1000, Password: []byte("right"), PasswordUnverified: true}
-	if got := l.Admit(back, true, 0); got != (RefuseSession{2}) {
+	if got := l.Admit(back, 0); got != (RefuseSession{2}) {
 		t.Fatalf("before the sync: answer = %+v, want RefuseSession", got)
 	}
 	if n := len(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}})); n != 2 {
 		t.Fatalf("%d records are resubmitted, want the upgrade and the create", n)
 	}
 	back.NotFoundAfterSync = true
-	if got := l.Admit(back, true, 0); got != (Redirect{2}) || l.Len() != 0 {
+	if got := l.Admit(back, 0); got != (Redirect{2}) || l.Len() != 0 {
 		t.Errorf("after the sync: answer = %+v with %d local sessions, want Redirect and none", got, l.Len())
 	}
 }
@@ -73,10 +73,10 @@ func TestLocal_SessionStaysGlobalIfItsUpgradeIsResubmittedDuringAReconnect(t *te
 // this server is partitioned. It must not become local again: another client may have taken its lock.
 func TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
-	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
+	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, 0).(Attach)
 	l.OnCommitted(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}}))
 	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
-	if got := l.Admit(back, true, time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
+	if got := l.Admit(back, time.Second); got != (RefuseSession{}) || len(l.upgrading) != 0 {
 		t.Errorf("after the upgrade: answer = %+v with %d upgrading sessions, want RefuseSession and none", got, len(l.upgrading))
 	}
 }
@@ -85,11 +85,11 @@ func TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain(t *testing.T) {
 // right after. The session cannot be resumed, even if the leader fails before it has proposed either record.
 func TestLocal_SessionClosedDuringUpgradeStaysClosed(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
-	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
+	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, 0).(Attach)
 	l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation},
 		{Op: wire.OpCloseSession, Session: a.Session, SessionGeneration: a.Generation}})
 	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
-	if got, attached := l.Admit(back, true, 0).(Attach); attached {
+	if got, attached := l.Admit(back, 0).(Attach); attached {
 		t.Errorf("the closed session was attached again: %+v", got)
 	}
 }

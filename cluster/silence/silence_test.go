@@ -27,8 +27,8 @@ var (
 
 // peer describes a link of server 1, which delivers nothing in the interval (from, until).
 type peer struct {
-	from, until                              time.Duration
-	isEarlierRelease, isCutOff, hasOtherPath bool
+	from, until            time.Duration
+	isCutOff, hasOtherPath bool
 }
 
 type peers = map[wire.ServerID]peer
@@ -43,7 +43,7 @@ func play(maxRetransmitPause time.Duration, role Role, links peers) (closed time
 		for _, id := range slices.Sorted(maps.Keys(links)) {
 			p := links[id]
 			seen := Link{Now: now, Timeout: time.Second, MaxRetransmitPause: maxRetransmitPause,
-				PeerWaits: !p.isEarlierRelease, PeerIsCutOff: p.isCutOff, HasOtherPath: p.hasOtherPath}
+				PeerIsCutOff: p.isCutOff, HasOtherPath: p.hasOtherPath}
 			if p.from < now && now < p.until {
 				seen.Silence = now - p.from
 			}
@@ -90,16 +90,6 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 			links: peers{2: heard, 3: heard, 4: heard}},
 		"another network works": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, hasOtherPath: true}},
 			closed: times{2: timeout}},
-		"the peer has closed the link": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, isEarlierRelease: true}},
-			closed: times{2: timeout}},
-		"an earlier release is in the minority too": {role: Role{Leader: 2, Config: five}, links: peers{2: dead, 3: {isEarlierRelease: true}},
-			closed: times{2: timeout}},
-		"an earlier release completes the quorum": {role: Role{Leader: 2, Config: three},
-			links: peers{2: {until: 1500 * ms}, 3: {from: 500 * ms, until: forever, isEarlierRelease: true}}, closed: times{3: 1625 * ms}},
-		"an earlier release has fallen silent too": {role: Role{Leader: 2, Config: five},
-			links: peers{2: {until: 1500 * ms}, 3: {from: 500 * ms, until: 1500 * ms, isEarlierRelease: true}}},
-		"an earlier release is heard, and a quorum may be": {role: Role{Leader: 2, Config: five},
-			links: peers{2: {until: 1250 * ms}, 3: {isEarlierRelease: true}, 4: {from: 500 * ms, until: 1250 * ms}}},
 		"the leader is in the minority too": {role: Role{Leader: 2, Config: five},
 			links: peers{2: {isCutOff: true}, 3: {until: 5 * time.Second}}, isCutOff: true},
 		"only the leader is heard, and it has a quorum": {role: Role{Leader: 2, Config: five}, links: peers{2: heard, 3: {until: 5 * time.Second}}},
@@ -130,7 +120,7 @@ func TestMonitor_ForgetsAnOutageOnceTheLinkDelivers(t *testing.T) {
 	m := New(Options{Self: 1, PeerTimeout: time.Second, MaxSilence: 10 * time.Second})
 	m.SetRole(Role{Leader: 2, Config: three})
 	observe := func(id wire.ServerID, now, silence time.Duration) bool {
-		return m.Observe(id, Link{Now: now, Silence: silence, Timeout: time.Second, PeerWaits: true})
+		return m.Observe(id, Link{Now: now, Silence: silence, Timeout: time.Second})
 	}
 	observe(2, 8*time.Second, 8*time.Second)
 	if s := m.State(); !m.NeedsReplies() || !s.Equal(State{IsCutOff: true, Silent: ids{2}}) {
@@ -151,9 +141,9 @@ func TestMonitor_StaysCutOffUntilTheRoleEnds(t *testing.T) {
 	for _, leader := range []wire.ServerID{1, 2} {
 		m := New(Options{Self: 1, PeerTimeout: time.Second, MaxSilence: 10 * time.Second})
 		m.SetRole(Role{Leader: leader, Config: five})
-		m.Observe(2, Link{Silence: 2 * time.Second, Timeout: time.Second, PeerWaits: true})
+		m.Observe(2, Link{Silence: 2 * time.Second, Timeout: time.Second})
 		m.Forget(2)
-		m.Observe(3, Link{Timeout: time.Second, PeerWaits: true})
+		m.Observe(3, Link{Timeout: time.Second})
 		m.SetRole(Role{Leader: leader, Config: five})
 		if !m.State().IsCutOff {
 			t.Errorf("leader %d: the end of a silent link counts as a quorum", leader)
@@ -179,7 +169,7 @@ func TestMonitor_LeaderIsCutOffOnlyWhileSilentLinksCostItsQuorum(t *testing.T) {
 		{peer: 3, silence: 2 * time.Second, want: State{IsCutOff: true, Silent: ids{3}}},
 		{peer: 2, silence: 2 * time.Second, want: State{IsCutOff: true, Silent: ids{2, 3}}},
 	} {
-		m.Observe(step.peer, Link{Silence: step.silence, Timeout: time.Second, PeerWaits: true})
+		m.Observe(step.peer, Link{Silence: step.silence, Timeout: time.Second})
 		got := m.State()
 		if !got.Equal(step.want) || got.Equal(before) {
 			t.Errorf("step %d: state %+v after %+v, want %+v", i, got, before, step.want)
@@ -200,7 +190,7 @@ func TestMonitor_KeepsANewLeaderThatWasCutOffBeforeItsElection(t *testing.T) {
 		if now == time.Minute+2*time.Second {
 			m.SetRole(Role{Leader: 2, Config: five, IsObsolete: true})
 		}
-		seen := Link{Now: now, Timeout: time.Second, PeerWaits: true, PeerIsCutOff: now < time.Minute+2500*ms}
+		seen := Link{Now: now, Timeout: time.Second, PeerIsCutOff: now < time.Minute+2500*ms}
 		if !m.Observe(2, seen) {
 			t.Fatalf("the link to the new leader is closed at %v", now)
 		}

@@ -95,32 +95,18 @@ func TestFollower_StoresOnlyItsLeadersRuns(t *testing.T) {
 	}
 }
 
-// Earlier releases drop the link at a message that they cannot decode.
-func TestLeader_SendsItsRunsOnlyToALearnerThatReadsThem(t *testing.T) {
-	for _, readsRuns := range []bool{false, true} {
-		p := Position{Config: quorum.Config{Voters: serverIDs("123")}, ClusterID: "e", LogIntact: true, LastZxid: 5, CommittedZxid: 5,
-			EpochEnds: []wire.Zxid{5}, Runs: peermsg.StandaloneRuns{}.Begin(0, 7)}
-		l := NewLeader(Options{Self: 1, TenureID: 8, ClusterVersion: schema.MaxClusterVersion}, p)
-		info := infoWithVersion(2, p, true, schema.MaxClusterVersion)
-		info.ReadsRuns = readsRuns
-		var out []Effect
-		for _, e := range []Event{Start{}, Received{From: 2, Message: info}, AcceptedEpochStored{1},
-			Received{From: 2, Message: &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 1, NewlyAccepted: true, LogPosition: info.LogPosition}}} {
-			out = l.Step(e, out)
-		}
-		var hasHistory, hasRuns bool
-		for _, e := range out {
-			send, _ := e.(Send)
-			switch send.Message.(type) {
-			case *peermsg.TenureHistory:
-				hasHistory = true
-			case *peermsg.RunHistory:
-				hasRuns = true
-			}
-		}
-		wantEqual(t, "the history is sent", hasHistory, true)
-		wantEqual(t, "the runs are sent", hasRuns, readsRuns)
+func TestLeader_SendsItsHistoryAndItsRunsToALearner(t *testing.T) {
+	p := Position{Config: quorum.Config{Voters: serverIDs("123")}, ClusterID: "e", LogIntact: true, LastZxid: 5, CommittedZxid: 5,
+		EpochEnds: []wire.Zxid{5}, Runs: peermsg.StandaloneRuns{}.Begin(0, 7)}
+	l := NewLeader(Options{Self: 1, TenureID: 8}, p)
+	m := info(2, p)
+	var out []Effect
+	for _, e := range []Event{Start{}, Received{From: 2, Message: m}, AcceptedEpochStored{1},
+		Received{From: 2, Message: &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 1, NewlyAccepted: true, LogPosition: m.LogPosition}}} {
+		out = l.Step(e, out)
 	}
+	wantSent[*peermsg.TenureHistory](t, out, 2, true)
+	wantSent[*peermsg.RunHistory](t, out, 2, true)
 }
 
 func TestFollower_VotesOnlyForTheSoleVoterThatItHasStored(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // wantEffect checks whether there is an effect of type E.
@@ -94,8 +93,8 @@ func TestDiscovery_EmptyLeaderYieldsToData(t *testing.T) {
 }
 
 func TestDiscovery_RefusesStandaloneDataOfAnUnknownEpoch(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
-	r.heard(3, infoWithVersion(3, Position{LastZxid: 7, CommittedZxid: 7, LogIntact: true}, true, schema.MaxClusterVersion))
+	r := servingThree(t)
+	r.heard(3, info(3, Position{LastZxid: 7, CommittedZxid: 7, LogIntact: true}))
 	wantSent[*peermsg.Leave](t, r.out, 3, true)
 }
 
@@ -163,7 +162,7 @@ func TestDiscovery_ObserverWithALaterEpochEndsTheTenure(t *testing.T) {
 func TestDiscovery_LeaderWithoutAnIntactLogDropsItsClusterID(t *testing.T) {
 	r := lead(t, 3, Position{ClusterID: "of an interrupted bootstrap"})
 	r.l.discovery.chooseClusterID()
-	if got := r.l.discovery.pos.ClusterID; got != withBootstrapMark(r.l.o.ClusterID) {
-		t.Errorf("cluster id = %q, want the new one, %q", got, withBootstrapMark(r.l.o.ClusterID))
+	if got := r.l.discovery.pos.ClusterID; got != r.l.o.ClusterID {
+		t.Errorf("cluster id = %q, want the new one, %q", got, r.l.o.ClusterID)
 	}
 }

@@ -25,9 +25,8 @@ type testEnsemble struct {
 
 type testServer struct {
 	*testEnsemble
-	id      wire.ServerID
-	version uint8
-	role    interface {
+	id   wire.ServerID
+	role interface {
 		Step(Event, []Effect) []Effect
 		RetainedState() RetainedState
 	}
@@ -110,7 +109,7 @@ func (s *testServer) nextRole() Position {
 func (s *testServer) lead() {
 	p := s.nextRole()
 	s.leader = s
-	s.role = NewLeader(Options{Self: s.id, ReconfigEnabled: true, ClusterVersion: s.version, ClusterID: "e", TenureID: 100 + s.roles,
+	s.role = NewLeader(Options{Self: s.id, ReconfigEnabled: true, ClusterID: "e", TenureID: 100 + s.roles,
 		QuorumTimeout: 2 * time.Second, InitTimeout: 10 * time.Second, SyncTimeout: 8 * time.Second, RolloverCounter: uint32(s.settings.RolloverAt),
 		WindowBytes: cmp.Or(s.settings.Window, 1<<20), CacheBytes: cmp.Or(s.settings.Cache, 1<<20)}, p)
 	s.step(Start{s.now})
@@ -120,7 +119,7 @@ func (s *testServer) follow() {
 	p := s.nextRole()
 	s.joinAttempt = peermsg.NewJoinAttemptID(s.id, s.leader.id, peermsg.JoinAttemptID(s.roles<<8))
 	s.role = NewFollower(FollowerOptions{Self: s.id, Leader: s.leader.id, Voter: p.LatestConfig().IsVoter(s.id), JoinID: s.joinAttempt,
-		LeaderClusterVersion: s.leader.version, InitTimeout: 10 * time.Second}, p, nil)
+		InitTimeout: 10 * time.Second}, p, nil)
 	s.step(Start{s.now})
 }
 
@@ -155,8 +154,6 @@ func (s *testServer) perform(f Effect) {
 		s.send(s.servers[f.Peer-1], &peermsg.SnapshotBegin{JoinAttemptID: f.JoinID}) // the transfer never ends
 	case SendDigest:
 		s.send(s.leader, &peermsg.Digest{JoinAttemptID: s.joinAttempt, Zxid: f.Zxid, Value: s.digest()})
-	case PauseClients:
-		s.enqueue("driver", f, func() { s.step(ClientsPaused{}) })
 	case ValidateReconfig:
 		change := schema.MembershipChange{NewMembership: string(f.Request.Body)}
 		for _, id := range s.role.RetainedState().Config.Voters {
@@ -170,10 +167,6 @@ func (s *testServer) perform(f Effect) {
 }
 
 func (s *testServer) send(to *testServer, m peermsg.PeerMessage) {
-	s.check(peermsg.MinClusterVersion(m) <= to.version, "sends a message that its peer cannot read", m)
-	if m, ok := m.(*peermsg.FollowerInfo); ok {
-		m.ClusterVersion = s.version
-	}
 	deliver := func() { to.step(Received{s.id, m, s.now}) }
 	if _, leads := s.role.(*Leader); leads {
 		to.enqueue("from the leader", m, deliver)

@@ -32,11 +32,6 @@ type (
 		Lost, Imported                      bool
 		WrongTree, NeedSnapshot             bool
 	}
-	// release makes servers run a release that supports an earlier cluster version.
-	release struct {
-		Servers string
-		Version int
-	}
 	// start makes Leader lead, if it is given, and the Learners join the latest leader.
 	start struct{ Leader, Learners string }
 	// stall stops a server's disk, or one direction of a learner's link, before the next effect or message of a type.
@@ -54,7 +49,7 @@ type (
 )
 
 func TestEnsemble_BehavesAsInTheTranscripts(t *testing.T) {
-	transcript.RunDir(t, "testdata/ensemble", func() transcript.Driver { return new(testEnsemble) }, ensemble{}, disk{}, release{},
+	transcript.RunDir(t, "testdata/ensemble", func() transcript.Driver { return new(testEnsemble) }, ensemble{}, disk{},
 		start{}, stall{}, resume{}, show{}, request{}, clientSync{}, compareDigests{}, shutdown{}, transfer{}, disconnect{}, tick{})
 }
 
@@ -65,13 +60,11 @@ func (e *testEnsemble) Step(now time.Duration, input any) any {
 	case ensemble:
 		e.settings = in
 		for _, id := range serverIDs("12345") {
-			e.servers = append(e.servers, &testServer{testEnsemble: e, id: id, version: schema.MaxClusterVersion})
+			e.servers = append(e.servers, &testServer{testEnsemble: e, id: id})
 		}
 		e.each("12345", func(s *testServer) { s.load(disk{Log: "1.3", Committed: "1.3"}) })
 	case disk:
 		e.each(in.Servers, func(s *testServer) { s.load(in) })
-	case release:
-		e.each(in.Servers, func(s *testServer) { s.version = uint8(in.Version) })
 	case start:
 		e.each(in.Leader, (*testServer).lead)
 		e.each(in.Learners, (*testServer).follow)

@@ -6,12 +6,11 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // rollingOver returns a leader of three voters and observer 4 that has asked for epoch 3, which nobody has accepted yet.
 func rollingOver(t *testing.T) *leaderFixture {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	r.l.o.RolloverCounter = 1
 	wantEffect[SetAcceptedEpoch](t, r.step(submit(1)).out, true)
 	return r
@@ -40,7 +39,7 @@ func TestRollover_CountsOnlyAVotersAcceptanceOfTheNextEpoch(t *testing.T) {
 
 func TestRollover_CountsAJoiningVoterOnlyIfItNewlyAccepts(t *testing.T) {
 	for _, newly := range []bool{false, true} {
-		r := rollingOver(t).step(AcceptedEpochStored{3}).heard(3, infoWithVersion(3, history(5, 5), true, schema.MaxClusterVersion))
+		r := rollingOver(t).step(AcceptedEpochStored{3}).heard(3, info(3, history(5, 5)))
 		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 3, NewlyAccepted: newly})
 		wantEffect[Serve](t, r.out, newly)
 	}
@@ -86,7 +85,7 @@ func TestRollover_KeepsTheLastZxidOfAnEpochInReserve(t *testing.T) {
 }
 
 func TestRollover_CountsAnAcceptanceFromBeforeAPromotionAndExtendsTheTenure(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	r.l.o.ReconfigEnabled = true
 	r.l.o.RolloverCounter = 1
 	r.l.o.TenureID = 7

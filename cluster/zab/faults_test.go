@@ -68,24 +68,18 @@ func damagedDisk(id wire.ServerID) peermsg.Faults {
 	return peermsg.Faults{Disks: []peermsg.ServerDiskFault{{Server: id, Fault: peermsg.DiskDamaged}}}
 }
 
-func TestFollower_ReportsEachChangeOfItsFaultsToALeaderThatCanReadIt(t *testing.T) {
+func TestFollower_ReportsEachChangeOfItsFaults(t *testing.T) {
 	damaged := damagedDisk(2)
 	unlinked := peermsg.Faults{Disks: damaged.Disks, Links: []peermsg.BrokenLink{{Server: 2, Peer: 3}}}
-	for version, want := range map[uint8][]peermsg.Faults{
-		schema.ClusterVersionFaultReport - 1: nil,
-		schema.ClusterVersionFaultReport:     {damaged, unlinked, damaged},
-	} {
-		f, step := newTestFollower(history(5, 5), true)
-		f.options.LeaderClusterVersion = version
-		wantEffect[Send](t, step(DiskFault{peermsg.DiskDamaged}), false) // the leader may not know this server yet
-		var got []peermsg.Faults
-		for _, e := range []Event{fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2}), Unlinked{}, Unlinked{[]wire.ServerID{3}}, Unlinked{}} {
-			if m, sent := told[*peermsg.FaultReport](step(e), 1); sent {
-				got = append(got, m.Faults)
-			}
+	_, step := newTestFollower(history(5, 5), true)
+	wantEffect[Send](t, step(DiskFault{peermsg.DiskDamaged}), false) // the leader may not know this server yet
+	var got []peermsg.Faults
+	for _, e := range []Event{fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2}), Unlinked{}, Unlinked{[]wire.ServerID{3}}, Unlinked{}} {
+		if m, sent := told[*peermsg.FaultReport](step(e), 1); sent {
+			got = append(got, m.Faults)
 		}
-		wantEqual(t, "reports", got, want)
 	}
+	wantEqual(t, "reports", got, []peermsg.Faults{damaged, unlinked, damaged})
 }
 
 func TestFollower_ShowsTheEnsemblesFaultsUntilAReportComesWithoutThem(t *testing.T) {
@@ -96,23 +90,21 @@ func TestFollower_ShowsTheEnsemblesFaultsUntilAReportComesWithoutThem(t *testing
 	}
 }
 
-func TestLeader_PassesFaultsOnOnlyToReleasesThatCanReadThem(t *testing.T) {
-	for version, want := range map[uint8]bool{schema.ClusterVersionFaultReport - 1: false, schema.ClusterVersionFaultReport: true} {
-		r := servingThree(t, version)
-		wantSent[*peermsg.FaultReport](t, r.out, 2, false)
-		r.step(DiskFault{peermsg.DiskDamaged}).step(DiskFault{peermsg.DiskDamaged}).step(Flush{})
-		wantSent[*peermsg.FaultReport](t, r.out, 2, want)
-	}
+func TestLeader_PassesFaultsOn(t *testing.T) {
+	r := servingThree(t)
+	wantSent[*peermsg.FaultReport](t, r.out, 2, false)
+	r.step(DiskFault{peermsg.DiskDamaged}).step(DiskFault{peermsg.DiskDamaged}).step(Flush{})
+	wantSent[*peermsg.FaultReport](t, r.out, 2, true)
 }
 
 func TestLeader_WithAnUnreadableSnapshotHandsOverToAHealthyVoter(t *testing.T) {
 	p := history(5, 5)
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).acks(wire.MakeZxid(2, 1), 2, 4)
+	r := servingThree(t).step(submit(1)).step(Flush{}).acks(wire.MakeZxid(2, 1), 2, 4)
 	r.reportsFaults(2, damagedDisk(2))
 	wantEqual(t, "successor", firstEffect[StepDown](r.step(SnapshotUnreadable{}).out), &StepDown{3})
 
-	r = servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
-	r.heard(2, infoWithVersion(2, p, true, schema.MaxClusterVersion)).accepts(2, 2).acks(wire.MakeZxid(2, 1), 2)
+	r = servingThree(t).step(submit(1)).step(Flush{})
+	r.heard(2, info(2, p)).accepts(2, 2).acks(wire.MakeZxid(2, 1), 2)
 	wantEqual(t, "successor while server 2 synchronizes", firstEffect[StepDown](r.step(SnapshotUnreadable{}).out), &StepDown{3})
 
 	onlyVoterRejoins := lead(t, 3, p).follow(2, p).heard(2, info(2, p))

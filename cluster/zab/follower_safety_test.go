@@ -56,12 +56,9 @@ func TestFollower_StoresTheTenureHistoryOnceBeforeItsRecords(t *testing.T) {
 	wantEffect[SetEpochHistory](t, step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 2})), false)
 }
 
-func TestFollower_SendsItsTenureHistoryToLeadersThatCanReadIt(t *testing.T) {
-	first := peermsg.MinClusterVersion(&peermsg.TenureHistory{})
-	for version, want := range map[uint8]bool{first - 1: false, first: true} {
-		f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 9, LeaderClusterVersion: version}, history(5, 5), nil)
-		wantSent[*peermsg.TenureHistory](t, f.Step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 1}), nil), 1, want)
-	}
+func TestFollower_SendsItsTenureHistory(t *testing.T) {
+	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 9}, history(5, 5), nil)
+	wantSent[*peermsg.TenureHistory](t, f.Step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 1}), nil), 1, true)
 }
 
 func TestFollower_NewLeaderMarksTheLogIntactUnlessImported(t *testing.T) {

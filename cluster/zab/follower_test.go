@@ -6,7 +6,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // newTestFollower returns a follower under test, with server 1 as its leader and JoinID 9.
@@ -201,22 +200,8 @@ func TestFollower_RejectsServersThatTryToFollowIt(t *testing.T) {
 // A promoted observer keeps its role, so only the leader knows whether it votes.
 func TestFollower_ThatJoinedAsAnObserverCanAskForTheLeadership(t *testing.T) {
 	f, step := newTestFollower(history(5, 5), false)
-	f.options.LeaderClusterVersion = schema.MaxClusterVersion
 	f.serving = true
 	if m, sent := told[*peermsg.TransferLeadership](step(RequestLeadership{}), 1); !sent || m.Server != 2 {
 		t.Errorf("the leader gets %+v, want a request for a transfer to server 2", m)
-	}
-}
-
-// The leader of an earlier release would otherwise send its records first, and its older checkpoint afterwards.
-func TestFollower_AsksForTheSnapshotFirstAsAnUnverifiedImportDoes(t *testing.T) {
-	for _, isFirst := range []bool{true, false} {
-		last := wire.MakeZxid(2, 5)
-		p := Position{CurrentEpoch: 2, LastZxid: last, CommittedZxid: last, LogIntact: true, NeedSnapshot: true, SnapshotFirst: isFirst}
-		out := NewFollower(FollowerOptions{Self: 2, Leader: 1, Voter: true}, p, nil).Step(Start{}, nil)
-		n := learner{info: firstEffect[Send](out).Message.(*peermsg.FollowerInfo)}
-		if n.hasUnverifiedImport() != isFirst || n.info.LostLog {
-			t.Errorf("SnapshotFirst = %t: the follower sends %+v", isFirst, n.info)
-		}
 	}
 }

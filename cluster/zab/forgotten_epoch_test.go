@@ -6,7 +6,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // TestEpoch_ForgottenAcceptanceLosesACommittedWrite is the counterexample to a leader that counts its own acceptance of an
@@ -96,7 +95,7 @@ func (e *scriptedEnsemble) lead(o Options) {
 func (e *scriptedEnsemble) follow(leader wire.ServerID, followers ...wire.ServerID) {
 	for _, id := range followers {
 		e.lastJoin++
-		o := FollowerOptions{Self: id, Leader: leader, Voter: true, JoinID: e.lastJoin, LeaderClusterVersion: schema.MaxClusterVersion}
+		o := FollowerOptions{Self: id, Leader: leader, Voter: true, JoinID: e.lastJoin}
 		e.servers[id].role = NewFollower(o, e.servers[id].disk, nil)
 		e.run(id, Start{})
 	}
@@ -115,9 +114,6 @@ func (e *scriptedEnsemble) enqueue(id wire.ServerID, event Event) {
 		for _, f := range s.role.Step(Flush{}, s.role.Step(event, nil)) {
 			switch f := f.(type) {
 			case Send:
-				if m, ok := f.Message.(*peermsg.FollowerInfo); ok {
-					m.ClusterVersion = schema.MaxClusterVersion // the driver's job
-				}
 				e.enqueue(f.To, Received{From: id, Message: f.Message})
 			case Commit:
 				e.committed = max(e.committed, f.Records[len(f.Records)-1].Zxid)

@@ -6,7 +6,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // TestLeader_CatchesUpLearnerInLargeMessages: a lagging learner receives the missing records in few messages, and each
@@ -106,7 +105,6 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		r := lead(t, 3, p).follow(2, history(5, 5)).step(submit(1)).step(Flush{})
 		own := history(c.applied, c.applied)
 		m := info(3, own)
-		m.ClusterVersion = schema.MaxClusterVersion
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: c.history})
 		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)

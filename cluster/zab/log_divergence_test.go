@@ -5,7 +5,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // TestLeader_DetectsDivergenceBeyondTheTrimmedLog: a disk was copied in the middle of epoch 1, and the ensemble has run
@@ -23,7 +22,6 @@ func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
 		r := lead(t, 3, p).follow(2, p)
 		own := history(applied, applied)
 		m := info(3, own)
-		m.ClusterVersion = schema.MaxClusterVersion
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: begun})
 		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		if _, told := told[*peermsg.LogDiverged](r.out, 3); told != forked {

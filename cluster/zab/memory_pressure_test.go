@@ -13,7 +13,7 @@ import (
 // quorum.
 func TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
+	r := lead(t, 3, p).joins(info(2, p), p).joins(info(3, p), p)
 	marked := func() bool {
 		t.Helper()
 		r.step(submit(1)).step(Flush{})
@@ -49,26 +49,12 @@ func TestLeader_RefusesWritesThatAddDataWhenMemoryIsFull(t *testing.T) {
 	}
 }
 
-// TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade: records are not flagged during an upgrade, because servers with
-// an older binary would apply the writes that the others reject.
-func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
-	p := history(5, 5)
-	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.ClusterVersionMemoryAlarm-1), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
-	r.heard(3, &peermsg.MemoryReport{JoinAttemptID: 3, Full: true}).step(MemoryUsage{95, true}).step(submit(1)).step(Flush{})
-	if a := firstEffect[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0 {
-		t.Errorf("append = %+v, want a record without FlagMemoryFull", a)
-	}
-	if refuses, _ := r.l.IsMemoryFull(); refuses {
-		t.Error("IsMemoryFull = true during an upgrade, want false")
-	}
-}
-
 // TestLeader_FlagsRecordsWhenMemoryIsLow: one server that is low on memory is enough, since every server applies every
 // record.
 func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
 	for percent, want := range map[uint64]bool{lowFromPercent - 1: false, lowFromPercent: true} {
 		p := history(5, 5)
-		r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, schema.MaxClusterVersion), p)
+		r := lead(t, 3, p).joins(info(2, p), p).joins(info(3, p), p)
 		r.heard(3, &peermsg.MemoryReport{JoinAttemptID: 3, UsedPercent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
 		if a := firstEffect[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
 			t.Errorf("at %d percent: got %+v, want FlagMemoryLow = %t", percent, a, want)
@@ -86,9 +72,9 @@ func TestLeader_RefusesWritesOnlyForTheMemoryOfVoters(t *testing.T) {
 		"a voter that the quorum needs":    {full: "2", rejoining: "3", listed: "2", refuses: true},
 		"an observer, while voters rejoin": {full: "4", rejoining: "23"},
 	} {
-		r := servingThree(t, schema.ClusterVersionMemoryAlarm)
+		r := servingThree(t)
 		for _, id := range serverIDs(c.rejoining) {
-			r.heard(id, infoWithVersion(id, history(5, 5), true, schema.ClusterVersionMemoryAlarm))
+			r.heard(id, info(id, history(5, 5)))
 		}
 		for _, id := range serverIDs(c.full) {
 			r.heard(id, &peermsg.MemoryReport{JoinAttemptID: peermsg.JoinAttemptID(id), Full: true})
@@ -99,21 +85,14 @@ func TestLeader_RefusesWritesOnlyForTheMemoryOfVoters(t *testing.T) {
 	}
 }
 
-func TestMemory_IsReportedAndFlaggedFromItsClusterVersionOn(t *testing.T) {
+func TestMemory_IsReportedAndFlagged(t *testing.T) {
 	full := MemoryUsage{95, true}
-	for version, flags := range map[uint8]schema.RecordFlags{
-		schema.ClusterVersionMemoryAlarm - 1: 0,
-		schema.ClusterVersionMemoryAlarm:     schema.FlagMemoryFull | schema.FlagMemoryLow,
-	} {
-		r := servingThree(t, version).step(PeerDisconnected{3}).step(full).step(submit(1)).step(Flush{})
-		wantEqual(t, "flags", firstEffect[Append](r.out).Batch.Records[0].Flags, flags)
+	r := servingThree(t).step(PeerDisconnected{3}).step(full).step(submit(1)).step(Flush{})
+	wantEqual(t, "flags", firstEffect[Append](r.out).Batch.Records[0].Flags, schema.FlagMemoryFull|schema.FlagMemoryLow)
 
-		p := history(5, 5)
-		p.ClusterVersion = version
-		_, step := newTestFollower(p, true)
-		wantEffect[Send](t, step(full), false)
-		upToDate(step)
-		wantSent[*peermsg.MemoryReport](t, step(full), 1, flags != 0)
-		wantEffect[Send](t, step(full), false)
-	}
+	_, step := newTestFollower(history(5, 5), true)
+	wantEffect[Send](t, step(full), false)
+	upToDate(step)
+	wantSent[*peermsg.MemoryReport](t, step(full), 1, true)
+	wantEffect[Send](t, step(full), false)
 }

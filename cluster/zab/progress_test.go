@@ -30,18 +30,15 @@ func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 	}
 }
 
-// TestProgress_IsReportedToLearners: the leader sends progress reports to the learners whose release can read them, and
+// TestProgress_IsReportedToLearners: the leader sends progress reports to the learners, and
 // a follower passes them to its driver.
 func TestProgress_IsReportedToLearners(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).joins(infoWithVersion(2, p, true, schema.MaxClusterVersion), p).joins(infoWithVersion(3, p, true, 4), p)
+	r := lead(t, 3, p).joins(info(2, p), p).joins(info(3, p), p)
 	r.step(Tick{Now: progressInterval})
 	m, ok := told[*peermsg.ProgressReport](r.out, 2)
 	if !ok || len(m.Learners) != 2 || m.Learners[0] != (peermsg.LearnerProgress{Server: 2, Serving: true, AckedZxid: p.LastZxid}) {
 		t.Fatalf("progress report = %+v, want two learners, with server 2 serving and up to date", m)
-	}
-	if _, ok := told[*peermsg.ProgressReport](r.out, 3); ok {
-		t.Error("a server with an earlier release was sent a message that it cannot read")
 	}
 	if _, again := told[*peermsg.ProgressReport](r.step(Tick{Now: progressInterval + 1}).out, 2); again {
 		t.Error("a progress report was sent again before progressInterval had passed")
@@ -87,7 +84,7 @@ func TestProgress_IsReportedBeforeTheClientLearnsOfAnAddedServer(t *testing.T) {
 func TestProgress_ChangeOfAMemberIsReportedWithTheNextFlush(t *testing.T) {
 	p := history(5, 5)
 	joining := func(id wire.ServerID) *peermsg.FollowerInfo {
-		return infoWithVersion(id, p, true, schema.MaxClusterVersion)
+		return info(id, p)
 	}
 	reports := func(faults peermsg.Faults) *peermsg.FaultReport {
 		return &peermsg.FaultReport{JoinAttemptID: 3, Faults: faults}
@@ -135,7 +132,7 @@ func TestProgress_ChangeOfAMemberIsReportedWithTheNextFlush(t *testing.T) {
 
 func TestLeader_StatsCountOnlyClientsSyncsAndNoLagAcrossEpochs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 3)
+	r := servingThree(t).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 3)
 	stats := r.step(Sync{}).step(ConfirmLeadership{}).l.Stats()
 	wantEqual(t, "pending syncs", stats.PendingSyncs, 1)
 	wantEqual(t, "records that server 2 lacks", stats.Progress[0].MissingRecords, -1)

@@ -23,7 +23,7 @@ func membershipChange(z wire.Zxid, from, to string) *Batch {
 }
 
 func TestReconfig_IsValidatedOnceAfterEarlierWritesAreApplied(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
+	r := servingThree(t).step(submit(1)).step(Flush{})
 	r.l.o.ReconfigEnabled = true
 	z := r.l.LastProposed()
 	wantEffect[ValidateReconfig](t, r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig}}}).out, false)
@@ -43,21 +43,17 @@ func TestReconfig_IsProposedOnceAndAppliedWithItsCommit(t *testing.T) {
 	}
 }
 
-func TestReconfig_RefusesMembershipsThatSomeMemberCannotUse(t *testing.T) {
+func TestReconfig_RefusesMembershipsWithoutAVoter(t *testing.T) {
 	for name, c := range map[string]struct {
 		membership string
-		version    uint8
 		want       wire.ErrorCode
 	}{
-		"no voter":          {"server.1=a:1:2:observer\n", schema.MaxClusterVersion, wire.BadArguments},
-		"groups":            {oldList + "group.1=1:2:3\n", schema.ClusterVersionQuorumGroups, wire.NoAuth},
-		"groups too early":  {oldList + "group.1=1:2:3\n", schema.ClusterVersionQuorumGroups - 1, wire.BadArguments},
-		"last id":           {oldList + "last=3\n", schema.ClusterVersionSelfManaged, wire.NoAuth},
-		"last id too early": {oldList + "last=3\n", schema.ClusterVersionSelfManaged - 1, wire.BadArguments},
-		"plain":             {newList, schema.ClusterVersionReconfig, wire.NoAuth},
+		"no voter": {"server.1=a:1:2:observer\n", wire.BadArguments},
+		"groups":   {oldList + "group.1=1:2:3\n", wire.NoAuth},
+		"last id":  {oldList + "last=3\n", wire.NoAuth},
+		"plain":    {newList, wire.NoAuth},
 	} {
 		r := leaderInReconfig(t)
-		r.l.reconfig.change.clusterVersion = c.version
 		e := changeTo(c.membership)
 		e.Denied = true // checked last, so that a usable membership is answered at once, too
 		wantEffect[Append](t, r.step(e).step(Flush{}).out, true)
@@ -110,45 +106,11 @@ func TestReconfig_WaitsUntilTheLeadersOwnLogIsIntact(t *testing.T) {
 	wantEffect[Append](t, r.step(CurrentEpochStored{2}).step(Tick{}).out, true)
 }
 
-// A member that cannot decode a membership change must never find one in its log.
-func TestReconfig_StartsOnlyIfTheConnectedMembersSupportIt(t *testing.T) {
-	const supported = schema.ClusterVersionReconfig
-	request := Submit{Requests: []schema.Record{{Op: wire.OpReconfig}}}
-	p := history(5, 5)
-	join := func(r *leaderFixture, id wire.ServerID, version uint8) *leaderFixture {
-		m := info(id, p)
-		m.ClusterVersion = version
-		r.l.o.ReconfigEnabled = true
-		return r.joins(m, p).step(Flush{})
-	}
-	wantPlainRecord := func(r *leaderFixture) {
-		t.Helper()
-		if got := firstEffect[Append](r.step(Flush{}).out); got == nil || got.Batch.Records[0].Op != wire.OpReconfig {
-			t.Errorf("effects = %+v, want the request to be appended as it is, so that the tree rejects it", r.out)
-		}
-	}
-	withServer3Down := func() *leaderFixture { return join(lead(t, 3, p), 2, supported) }
-
-	wantEffect[ValidateReconfig](t, join(withServer3Down(), 3, supported).step(request).out, true)
-	wantPlainRecord(join(withServer3Down(), 3, supported-1).step(request))
-
-	r := withServer3Down()
-	wantEffect[ValidateReconfig](t, r.step(request).out, false)
-	r.l.now = reconfigTimeout + 1
-	wantEffect[ValidateReconfig](t, r.l.reconfig.proposeChange(nil), true)
-
-	r = join(withServer3Down().step(request), 3, supported-1)
-	r.l.now = reconfigTimeout + 1
-	wantEffect[ValidateReconfig](t, r.l.reconfig.proposeChange(nil), false)
-	wantPlainRecord(r)
-}
-
 func TestReconfig_IgnoresAValidationThatItIsNotWaitingFor(t *testing.T) {
-	behindAWrite := servingThree(t, schema.MaxClusterVersion)
+	behindAWrite := servingThree(t)
 	behindAWrite.l.o.ReconfigEnabled = true
 	for name, r := range map[string]*leaderFixture{
-		"no request":       servingThree(t, schema.MaxClusterVersion),
-		"too early":        behindAWrite.step(parseRequests("write,12")),
+		"no request":       servingThree(t),
 		"already proposed": leaderInReconfig(t).step(changeTo(newList)).answers(4),
 	} {
 		wantEqual(t, name, r.step(changeTo(oldList)).out, nil)
@@ -178,16 +140,4 @@ func TestLeader_HasAllOfInitLimitAfterItsFileHasLoweredTheQuorum(t *testing.T) {
 	r := lead(t, 0, p).heard(2, m).step(Tick{2 * time.Second})
 	wantSent[*peermsg.NewEpoch](t, r.out, 2, true)
 	wantEffect[RoleEnded](t, r.out, false)
-}
-
-// The record holds the old membership too.
-func TestReconfig_RemovesGroupsOnlyIfAllMembersCanReadThem(t *testing.T) {
-	r := servingThree(t, schema.ClusterVersionQuorumGroups-1)
-	r.l.o.ReconfigEnabled = true
-	grouped := oldList + "group.1=1:2:3\n"
-	r.l.configure(*jointConfigOf(&membershipChange(1, oldList, grouped).Records[0]).Next)
-	e := changeTo(oldList)
-	e.OldMembership = grouped
-	wantEffect[Append](t, r.step(parseRequests("123")).step(e).step(Flush{}).out, true)
-	wantEqual(t, "answer", showRecords(firstEffect[Append](r.out).Batch.Records), "1 result (BadArguments)")
 }

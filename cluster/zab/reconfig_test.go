@@ -22,7 +22,6 @@ func leaderInReconfig(t *testing.T) *leaderFixture {
 	r.l.o.ReconfigEnabled = true
 	for id := range wire.ServerID(4) {
 		m := info(id+2, p)
-		m.ClusterVersion = schema.MaxClusterVersion
 		r.joins(m, p)
 	}
 	r.step(Flush{})
@@ -96,58 +95,6 @@ func TestReconfig_WaitsUntilNewVotersHaveCompleteLogs(t *testing.T) {
 	r.step(Tick{r.l.now})
 	if r.l.config.Next == nil {
 		t.Fatal("reconfiguration not proposed although a quorum of the new voters is reachable with intact logs")
-	}
-}
-
-// TestReconfig_WaitsBrieflyForServerThatNeverServed: a reconfiguration waits briefly for a member that has never
-// served. It is refused if that member joins with an older binary, which cannot read the change.
-func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
-	for name, c := range map[string]struct {
-		last                  wire.Zxid
-		joins, earlier, judge bool
-	}{
-		"it is still starting":                {0, true, false, true},
-		"it never starts":                     {0, false, false, true},
-		"it is away since before a restart":   {wire.MakeZxid(1, 5), false, false, true},
-		"it is joining with an older program": {wire.MakeZxid(1, 5), false, true, false},
-	} {
-		p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: c.last, CommittedZxid: c.last, LogIntact: true, ClusterID: "of the first release"}
-		r := lead(t, 3, p)
-		r.l.o.ReconfigEnabled = true
-		able := func(id wire.ServerID) *peermsg.FollowerInfo {
-			m := info(id, p)
-			m.ClusterVersion = schema.MaxClusterVersion
-			return m
-		}
-		r.joins(able(2), p)
-		r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}})
-		if r.l.reconfig.change == nil || r.l.reconfig.change.validationRequested {
-			t.Fatalf("%s: the request does not wait: %v", name, r.out)
-		}
-		r.step(submit(1))
-		wait := reconfigTimeout + 1
-		if c.joins {
-			r.joins(able(3), p)
-			wait = 0
-		}
-		if c.earlier {
-			r.heard(3, info(3, p))
-		}
-		r.step(Tick{r.l.now + wait})
-		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.validationRequested; judged != c.judge {
-			t.Errorf("%s: the change was dry-run = %v, want %v", name, judged, c.judge)
-		}
-		if last := firstEffect[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
-			t.Errorf("%s: the request is not refused: %+v", name, r.out)
-		}
-		before := r.l.version.active
-		if !c.judge || c.joins {
-			continue
-		}
-		r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: oldList}, Denied: true})
-		if r.l.reconfig.change != nil || r.l.version.active != before || before >= schema.ClusterVersionReconfig {
-			t.Errorf("%s: an unauthorized client left the cluster version at %d, from %d; want no change", name, r.l.version.active, before)
-		}
 	}
 }
 

@@ -113,7 +113,7 @@ func mustBeValidRules(err error) {
 
 // mayProceed reports whether the membership is static, and nothing else is changing it or the leadership.
 func (r *resizer) mayProceed() bool {
-	return r.config.Static != nil && r.phase == broadcasting && !r.handover.started && r.reconfig.change == nil
+	return r.config.Static != nil && r.phase == broadcasting && r.reconfig.change == nil
 }
 
 // startIfDue begins a change that enough files ask for.

@@ -6,18 +6,16 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
-// servingThree returns the leader of voters 1 to 3 and observer 4, whose learners support the given cluster version.
-func servingThree(t *testing.T, version uint8) *leaderFixture {
+// servingThree returns the leader of voters 1 to 3 and observer 4.
+func servingThree(t *testing.T) *leaderFixture {
 	p := history(5, 5)
 	p.Config.Observers = []wire.ServerID{4}
 	r := lead(t, 3, p)
 	r.l.o.SyncTimeout = time.Minute
 	for id := range wire.ServerID(3) {
 		m := info(id+2, p)
-		m.ClusterVersion = version
 		r.joins(m, p)
 	}
 	return r.step(Flush{})
@@ -32,7 +30,7 @@ func (r *leaderFixture) withoutMemory() *leaderFixture {
 
 func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
+	r := servingThree(t).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
 	timer := firstEffect[FlushWithin](r.out)
 	if _, sent := told[*peermsg.QuorumCommit](r.out, 3); sent || timer == nil || *timer != (FlushWithin{slowAckThreshold, SlowAckTimer}) {
 		t.Fatalf("effects = %v, want a timer and no QuorumCommit yet", r.out)
@@ -52,16 +50,8 @@ func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	}
 }
 
-func TestLeader_SendsNoQuorumCommitAtThePreviousClusterVersion(t *testing.T) {
-	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, 6).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
-	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
-		t.Errorf("got %+v, which the previous release cannot read", m)
-	}
-}
-
 func TestLeader_BoundsHowFarALearnersLogLags(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	r.l.o.WindowBytes = 1000
 	var ahead wire.Zxid
 	for range 100 {
@@ -121,7 +111,7 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 		"only the disk of a follower": {[3]time.Duration{10 * ms, 4000 * ms, 10 * ms}, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
+			r := servingThree(t).withoutMemory()
 			var writing [3]wire.Zxid
 			var done [3]time.Duration
 			for now := time.Duration(0); now < 30*time.Second; now += 10 * ms {
@@ -163,7 +153,7 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 
 func TestLeader_NotifiesTheWritersServerOfACommitBeforeItsAck(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Forwarded{3}).step(Flush{}).step(Logged{z}).step(Flush{})
+	r := servingThree(t).step(submit(1)).step(Forwarded{3}).step(Flush{}).step(Logged{z}).step(Flush{})
 	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 		t.Fatalf("got %+v for a record that only the leader has", m)
 	}
@@ -173,7 +163,7 @@ func TestLeader_NotifiesTheWritersServerOfACommitBeforeItsAck(t *testing.T) {
 }
 
 func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	r.l.o.CacheBytes, r.l.o.WindowBytes = 0, 1000
 	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)
 	r.step(submit(1)).step(Flush{})
@@ -188,7 +178,7 @@ func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 
 // Timed from the end of the first write, the second would seem to have cost the quorum nothing.
 func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(submit(mediumBatchRecords)).step(Flush{})
+	r := servingThree(t).step(submit(1)).step(Flush{}).step(submit(mediumBatchRecords)).step(Flush{})
 	r.step(Flush{3 * time.Second}).acks(r.l.LastProposed(), 2, 3).step(Logged{wire.MakeZxid(2, 1)}).withoutMemory()
 	for now := 3 * time.Second; now < 12*time.Second; now += time.Second / 10 {
 		wantEffect[StepDown](t, r.step(Tick{now}).out, false)
@@ -197,7 +187,7 @@ func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
 
 // Once a minute, a write takes the leader's disk 300 ms. The seventeenth makes that five seconds.
 func TestLeader_DoesNotCountIdleTimeAsSlow(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
+	r := servingThree(t).withoutMemory()
 	for write := 1; write <= 17; write++ {
 		begin := time.Duration(write) * time.Minute
 		end := begin + 300*time.Millisecond

@@ -27,7 +27,7 @@ func backlogUntil[E Effect](r *leaderFixture, until time.Duration, rate int, slo
 }
 
 func withWriteInFlight(t *testing.T) *leaderFixture {
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
+	r := servingThree(t).step(submit(1)).step(Flush{})
 	r.l.o.SyncTimeout = 10 * time.Second
 	return r.step(Logged{r.l.pipeline.proposed})
 }
@@ -68,7 +68,7 @@ func TestLeader_StepsDownForOneFollowersWritesOnlyIfItsOwnPortIsSlow(t *testing.
 		"all links":           {nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := servingThree(t, schema.MaxClusterVersion)
+			r := servingThree(t)
 			r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}}).step(Tick{})
 			if probe := firstEffect[ProbeLinks](r.out); probe == nil || probe.From != 3 || !slices.Equal(probe.To, []wire.ServerID{2, 1}) {
 				t.Fatalf("probe = %+v, want server 3 to send to server 2 and the leader", probe)
@@ -82,7 +82,7 @@ func TestLeader_StepsDownForOneFollowersWritesOnlyIfItsOwnPortIsSlow(t *testing.
 func TestLeader_ResetsALinkThatALargeProposalHasJustEntered(t *testing.T) {
 	const rate = 64_000
 	for bytes, want := range map[int]bool{rate: true, rate / 2: false} {
-		r := servingThree(t, schema.MaxClusterVersion)
+		r := servingThree(t)
 		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: rate}}).step(Tick{})
 		r.step(Submit{NowMillis: 1, Requests: []schema.Record{{Op: wire.OpSetData, Body: make([]byte, bytes)}}}).step(Flush{})
 		wantEffect[RoleEnded](t, r.step(LinksProbed{From: 3, Reached: []wire.ServerID{2}}).out, true)
@@ -119,7 +119,7 @@ func TestLeader_ProbesNothingWhileAQuorumIsFedOrCannotElect(t *testing.T) {
 }
 
 func TestLeader_ResetsTheLinkOfAFollowerThatLagsForSyncLimit(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	r.l.o.SyncTimeout = 10 * time.Second
 	// Server 3 acknowledges one write in ten, so it is never silent, and its lag grows by 0.9 s a second.
 	for i := 1; i < 100; i++ {
@@ -170,7 +170,7 @@ func TestLeader_StaysIfTheServersWithFasterLinksAreNoQuorum(t *testing.T) {
 
 func TestLeader_StaysIfTheFollowersWritesNoLongerWait(t *testing.T) {
 	for _, e := range []Event{LinkBacklog{Peer: 2}, PeerDisconnected{2}} {
-		r := servingThree(t, schema.MaxClusterVersion)
+		r := servingThree(t)
 		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}}).step(Tick{})
 		wantEffect[RoleEnded](t, r.step(e).step(LinksProbed{From: 3, Reached: serverIDs("2")}).out, false)
 	}
@@ -185,7 +185,7 @@ func TestLeader_DoesNotBlameItsPortAfterAProbeThatLeftItOut(t *testing.T) {
 
 func TestLeader_ProbesNothingForABusyFollowerOrASlowObserver(t *testing.T) {
 	for peer, delay := range map[wire.ServerID]time.Duration{2: time.Second, 4: time.Minute} {
-		r := servingThree(t, schema.MaxClusterVersion).step(LinkBacklog{Peer: peer, Estimate: backlog.Estimate{Delay: delay, ReceiveRate: 64_000}})
+		r := servingThree(t).step(LinkBacklog{Peer: peer, Estimate: backlog.Estimate{Delay: delay, ReceiveRate: 64_000}})
 		wantEffect[ProbeLinks](t, r.step(Tick{}).out, false)
 	}
 }
@@ -193,7 +193,7 @@ func TestLeader_ProbesNothingForABusyFollowerOrASlowObserver(t *testing.T) {
 // The follower's heartbeats arrive faster than it confirms the leader's, but it forwards nothing.
 func TestLeader_ProbesNothingForAQuietFollowerThatReadsSlowly(t *testing.T) {
 	slow := backlog.Estimate{Delay: slowLinkDelay, IsQuiet: true, SendRate: 60, ReceiveRate: 160}
-	r := servingThree(t, schema.MaxClusterVersion)
+	r := servingThree(t)
 	wantEffect[ProbeLinks](t, r.step(LinkBacklog{2, slow}).step(Tick{}).out, false)
 	wantEffect[ProbeLinks](t, r.step(LinkBacklog{3, slow}).step(Tick{}).out, true) // now no quorum is fed
 }
@@ -236,7 +236,7 @@ func TestLeader_ProbesLinksThatHoldUpItsSynchronization(t *testing.T) {
 func TestLeader_CutsAPauseShortOnceAllWritesWait(t *testing.T) {
 	slow := backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}
 	probing := func() *leaderFixture {
-		return servingThree(t, schema.MaxClusterVersion).step(LinkBacklog{2, slow}).step(Tick{})
+		return servingThree(t).step(LinkBacklog{2, slow}).step(Tick{})
 	}
 	wantEffect[ProbeLinks](t, probing().step(LinkBacklog{3, slow}).step(Tick{}).out, false)
 	r := probing().step(LinksProbed{From: 3})

@@ -7,7 +7,6 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) {
@@ -35,7 +34,6 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 			mustBeValidRules(err)
 			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, Position{LostLog: true})
-			m.ClusterVersion = schema.MaxClusterVersion
 			m.Listed.SharesRules = true
 			c.change(&p, m)
 			l := NewLeader(Options{Self: 1, InitTimeout: time.Minute, QuorumTimeout: time.Second, SyncTimeout: time.Minute}, p)
@@ -57,7 +55,8 @@ func TestLeader_BecomesTheSoleVoterOnlyAfterAQuorumHasStoredThat(t *testing.T) {
 		l := NewLeader(Options{Self: 1, InitTimeout: time.Minute, QuorumTimeout: time.Second, SyncTimeout: time.Minute}, p)
 		l.Step(Start{}, nil)
 		for id, isFree := range learners {
-			m := infoWithVersion(id, Position{LostLog: true}, isFree, schema.MaxClusterVersion)
+			m := info(id, Position{LostLog: true})
+			m.Voter = isFree
 			m.Listed.SharesRules = true
 			l.Step(Received{From: id, Message: m}, nil)
 		}
@@ -104,7 +103,7 @@ func TestDiscovery_OnlyACloneThatNeedsASnapshotLosesItsVote(t *testing.T) {
 		"a verified clone":          {func(_ *Position, m *peermsg.FollowerInfo) { m.NeedSnapshot = false }, true},
 		"it has another sole voter": {func(_ *Position, m *peermsg.FollowerInfo) { m.NeedSnapshot, m.Voter = false, false }, false},
 		"imported data":             {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, true},
-		"an earlier release":        {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, true},
+		"a self-managed server":     {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, true},
 		"the leader is a member":    {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -112,7 +111,6 @@ func TestDiscovery_OnlyACloneThatNeedsASnapshotLosesItsVote(t *testing.T) {
 			mustBeValidRules(err)
 			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, p)
-			m.ClusterVersion = schema.MaxClusterVersion
 			m.Listed.SharesRules = true
 			m.NeedSnapshot = true
 			c.change(&p, m)
@@ -145,7 +143,6 @@ func TestDiscovery_CloneYieldsToItsOriginalBeforeAnEpochIsProposed(t *testing.T)
 			mustBeValidRules(err)
 			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, p)
-			m.ClusterVersion = schema.MaxClusterVersion
 			m.LastZxid = 6
 			c.change(&p, m)
 			l := NewLeader(Options{Self: 1, InitTimeout: time.Minute}, p)

@@ -6,13 +6,12 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 func TestLeader_GivesTheCauseOfItsStepDown(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	committedWithoutOwnDisk := func(syncTimeout time.Duration) *leaderFixture {
-		r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
+		r := servingThree(t).withoutMemory()
 		r.l.o.SyncTimeout = syncTimeout
 		return r.step(submit(1)).step(Flush{}).acks(z, 2, 3).step(Tick{}).acks(z, 4)
 	}
@@ -48,7 +47,7 @@ func TestLeader_ForgetsAProbeThatEndsAfterTheBacklog(t *testing.T) {
 }
 
 func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
+	r := servingThree(t).withoutMemory()
 	r.l.o.SyncTimeout = 4 * time.Second
 	r.step(submit(1)).step(Flush{}).step(Tick{}).step(Tick{3 * time.Second}) // all disks pause
 	r.acks(wire.MakeZxid(2, 1), 2, 3, 4)
@@ -59,7 +58,7 @@ func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
 // A write that no quorum has logged yet waits for all disks, so another leader would not help it.
 func TestLeader_WritesAwaitItsLogOnlyWhileTheQuorumIsAhead(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
-	r := servingThree(t, schema.MaxClusterVersion).withoutMemory().step(submit(1)).step(Flush{})
+	r := servingThree(t).withoutMemory().step(submit(1)).step(Flush{})
 	wantEqual(t, "before any disk has the write", r.l.pipeline.writesAwaitOwnLog(), false)
 	wantEqual(t, "once the followers have it", r.acks(z, 2, 3).l.pipeline.writesAwaitOwnLog(), true)
 	wantEqual(t, "once the leader has it too", r.step(Logged{z}).l.pipeline.writesAwaitOwnLog(), false)
@@ -68,7 +67,7 @@ func TestLeader_WritesAwaitItsLogOnlyWhileTheQuorumIsAhead(t *testing.T) {
 func TestLeader_WithASlowDiskChoosesTheQuickestVoter(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	for quick, slow := range map[wire.ServerID]wire.ServerID{2: 3, 3: 2} {
-		r := servingThree(t, schema.MaxClusterVersion).withoutMemory()
+		r := servingThree(t).withoutMemory()
 		r.l.o.SyncTimeout = time.Minute
 		r.step(submit(1)).step(Flush{}).acks(z, quick, 4).step(Tick{time.Second / 2}).acks(z, slow).step(Flush{})
 		r.step(Flush{Now: slowDiskTimeout}).step(Tick{slowDiskTimeout})

@@ -77,7 +77,7 @@ func TestObserver_GetsOnlyCommittedRecords(t *testing.T) {
 			r.step(LogRead{Peer: 5, JoinID: 5, Entries: append(records(wire.MakeZxid(1, 5), 1).Entries, records(committed, 2).Entries...)})
 		},
 	} {
-		r := servingThree(t, schema.ClusterVersionFirst).step(submit(2)).step(Flush{}).step(Logged{committed + 1}).acks(committed, 2)
+		r := servingThree(t).step(submit(2)).step(Flush{}).step(Logged{committed + 1}).acks(committed, 2)
 		next(r)
 		var last wire.Zxid
 		for _, f := range r.out {
@@ -133,8 +133,8 @@ func TestSynchronization_ReplacesAnUnverifiedImportBeforeChangingItsLog(t *testi
 }
 
 func TestSynchronization_TruncatesAnOldEpochAfterNewProposals(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(2)).step(Flush{})
-	r.heard(3, infoWithVersion(3, history(7, 3), true, schema.MaxClusterVersion)).accepts(3, 2)
+	r := servingThree(t).step(submit(2)).step(Flush{})
+	r.heard(3, info(3, history(7, 3))).accepts(3, 2)
 	if m := wantSent[*peermsg.Truncate](t, r.out, 3, true); m.After != wire.MakeZxid(1, 5) {
 		t.Errorf("truncated after %v, want 0x100000005", m.After)
 	}
@@ -142,9 +142,9 @@ func TestSynchronization_TruncatesAnOldEpochAfterNewProposals(t *testing.T) {
 }
 
 func TestSynchronization_DetectsCommitsBeyondTheEndOfAnOldEpoch(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(submit(2)).step(Flush{})
+	r := servingThree(t).step(submit(2)).step(Flush{})
 	r.l.pipeline.history = nil // as written by a release without tenure histories
-	r.heard(3, infoWithVersion(3, history(7, 7), true, schema.MaxClusterVersion)).accepts(3, 2)
+	r.heard(3, info(3, history(7, 7))).accepts(3, 2)
 	wantSent[*peermsg.LogDiverged](t, r.out, 3, true)
 }
 
@@ -166,7 +166,7 @@ func TestLeader_IgnoresEventsAfterItsRoleHasEnded(t *testing.T) {
 }
 
 func TestLeader_SyncDuringARoundWaitsForTheNextRound(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(Sync{Token: 1})
+	r := servingThree(t).step(Sync{Token: 1})
 	wantSent[*peermsg.VerifyLeader](t, r.out, 2, true)
 	r.step(Sync{Token: 2})
 	for _, want := range []int{1, 2} {
@@ -177,29 +177,18 @@ func TestLeader_SyncDuringARoundWaitsForTheNextRound(t *testing.T) {
 }
 
 func TestLeader_ComparesOnlyDigestsAtTheSameZxid(t *testing.T) {
-	r := servingThree(t, schema.MaxClusterVersion).step(OwnDigest{Zxid: 5, Value: 1})
+	r := servingThree(t).step(OwnDigest{Zxid: 5, Value: 1})
 	wantSent[*peermsg.DigestRequest](t, r.out, 2, true)
 	r.heard(2, &peermsg.Digest{JoinAttemptID: 2, Zxid: 4, Value: 2}).heard(3, &peermsg.Digest{JoinAttemptID: 3, Zxid: 4, Value: 2})
 	wantEffect[RoleEnded](t, r.out, false)
 }
 
-func TestSynchronization_SendsTheHistoryWithASnapshotOnlyToReleasesThatStoreItThere(t *testing.T) {
-	for version, want := range map[uint8]bool{schema.ClusterVersionSubtreeRestore - 1: false, schema.ClusterVersionSubtreeRestore: true} {
-		r := servingThree(t, version).heard(3, infoWithVersion(3, history(2, 2), true, version)).accepts(3, 2)
-		wantEffect[SendSnapshot](t, r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}).out, true)
-		wantSent[*peermsg.TenureHistory](t, r.out, 3, want)
-	}
+func TestSynchronization_SendsTheHistoryWithASnapshot(t *testing.T) {
+	r := servingThree(t).heard(3, info(3, history(2, 2))).accepts(3, 2)
+	wantEffect[SendSnapshot](t, r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}).out, true)
+	wantSent[*peermsg.TenureHistory](t, r.out, 3, true)
 }
 
-func TestSynchronization_SendsTheFirstReleaseNoMessageThatItCannotRead(t *testing.T) {
-	r := synchronizingWith(t, history(5, 5), history(5, 5))
-	wantSent[*peermsg.NewLeader](t, r.out, 2, true)
-	wantSent[*peermsg.TenureHistory](t, r.out, 2, false)
-
-	r = servingThree(t, schema.ClusterVersionFirst).heard(3, info(3, history(7, 7))).accepts(3, 2)
-	wantEffect[SendSnapshot](t, r.out, true)
-	wantSent[*peermsg.LogDiverged](t, r.out, 3, false)
-}
 
 func TestSynchronization_WipedVoterNeedsConfirmationIfTheBootstrapTurnsOutToBeNone(t *testing.T) {
 	r := synchronizingWith(t, Position{AcceptedEpoch: 1}, Position{LostLog: true}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2})
@@ -242,5 +231,5 @@ func TestSynchronization_RepeatsALogReadThatReturnsNothing(t *testing.T) {
 }
 
 func TestLeader_IgnoresADigestThatItHasNotAskedFor(t *testing.T) {
-	wantEqual(t, "effects", servingThree(t, schema.MaxClusterVersion).heard(2, &peermsg.Digest{JoinAttemptID: 2}).out, nil)
+	wantEqual(t, "effects", servingThree(t).heard(2, &peermsg.Digest{JoinAttemptID: 2}).out, nil)
 }

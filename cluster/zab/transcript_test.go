@@ -20,7 +20,7 @@ type (
 	// connect takes servers through discovery and synchronization together.
 	connect struct {
 		Servers, File string
-		IgnoresRules  bool // as an earlier release does
+		IgnoresRules  bool // as a self-managed server does
 		LostLog       bool
 		NotIntact     bool // the server has yet to mark its log as intact
 	}
@@ -130,7 +130,6 @@ func (d *leaderDriver) elect(in elect) {
 	var err error
 	p.Config, err = quorum.Config{Voters: serverIDs(in.File)}.WithStoredRules(stored)
 	mustBeValidRules(err)
-	p.ClusterVersion = schema.MaxClusterVersion
 	d.leader = NewLeader(Options{Self: 1, ReconfigEnabled: true, InitTimeout: time.Minute, QuorumTimeout: time.Second,
 		SyncTimeout: time.Minute, WindowBytes: 1 << 20, CacheBytes: 1 << 20, ClusterID: "e"}, p)
 	d.step(Start{d.now})
@@ -140,7 +139,6 @@ func (d *leaderDriver) connect(in connect) {
 	p := history(5, 4)
 	d.receive(in.Servers, func(id peermsg.JoinAttemptID) peermsg.PeerMessage {
 		m := info(wire.ServerID(id), p)
-		m.ClusterVersion = schema.MaxClusterVersion
 		m.LostLog = in.LostLog
 		m.LogIntact = !in.LostLog && !in.NotIntact
 		m.Listed = peermsg.ListedRule{Text: ruleText(in.File), SharesRules: !in.IgnoresRules}
@@ -201,8 +199,10 @@ func showEffect(f Effect) any {
 		return activates{showRules(f.Config.Rules())}
 	case Serve:
 		return serves{}
-	case PauseClients:
-		return handsOver{}
+	case FlushWithin:
+		if f.Timer == HandoverTimer {
+			return handsOver{}
+		}
 	case RoleEnded:
 		return endsRole{f.Cause}
 	case Send:

@@ -2,6 +2,7 @@ package peermsg
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"reflect"
 	"strings"
@@ -12,7 +13,7 @@ import (
 
 func sampleHello() Hello {
 	return Hello{Server: 3, ProcessID: 1 << 63, ClusterID: "e-1", Members: []Member{{1, true}, {2, true}, {254, false}},
-		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255},
+		LinkVersions:    VersionRange{1, 2},
 		MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, QuorumGroups: "group.1=1:2\n",
 		SharedSettings: []Setting{{"a", "b"}, {"c", ""}}, DataImported: true, OptionalLink: true,
 		StoredData: DataSummary{"e-2", 1<<33 + 5, 6, 1 << 41}, Leaderless: true, Restore: RestorePoint{"r-1", 1 << 40}, StaticMembership: true,
@@ -40,30 +41,10 @@ func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 	}
 }
 
-// Earlier releases send a Hello without the last fields, which must still be decoded.
-func TestHello_DecodesEarlierReleases(t *testing.T) {
-	h := sampleHello()
-	h.QuorumGroups, h.SharedSettings, h.DataImported, h.StoredData, h.Leaderless = "", nil, false, DataSummary{}, false
-	h.Restore, h.StaticMembership, h.SplitBrainInfo = RestorePoint{}, false, nil
-	h.File = ConfigFile{}
-	h.OptionalLink = false
-	b := NewPacker().PackHello(nil, &h)
-	b = b[:len(b)-8] // drop the fields from Restore on
-	b[2] = helloWithStoredData
-	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
-	}
-	b = b[:len(b)-5] // drop StoredData and Leaderless, encoded as an empty string and four zeros
-	b[2] = helloWithSettings
-	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
-	}
-	b = b[:len(b)-3] // drop QuorumGroups, SharedSettings and DataImported, encoded in one byte each
-	b[2] = helloWithAddress
-	got, err := UnpackHello(b)
-	h.QuorumGroups = QuorumGroupsUnknown
-	if err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
+func TestHello_OfAnOlderReleaseIsRecognized(t *testing.T) {
+	first, _ := hex.DecodeString("9e01ccfe05a165960101cc8000ccfe01010101010101090708")
+	if _, err := UnpackHello(first); !errors.Is(err, ErrShortHello) {
+		t.Errorf("error = %v, want ErrShortHello", err)
 	}
 }
 
@@ -92,22 +73,6 @@ func TestHello_RejectsMalformedInput(t *testing.T) {
 	}
 	if _, err := UnpackHello([]byte{0x9e, 1, 1, 1, 0xdb, 0xff, 0xff, 0xff, 0xff}); !errors.Is(err, wire.ErrShort) {
 		t.Errorf("got %v, want ErrShort", err)
-	}
-}
-
-func TestVersions_CommonIsHighestSharedVersion(t *testing.T) {
-	for _, c := range []struct {
-		a, b VersionRange
-		want uint8
-		ok   bool
-	}{{VersionRange{1, 1}, VersionRange{1, 1}, 1, true}, {VersionRange{1, 3}, VersionRange{2, 5}, 3, true}, {VersionRange{2, 5}, VersionRange{1, 3}, 3, true},
-		{VersionRange{1, 2}, VersionRange{3, 4}, 2, false}, {VersionRange{3, 4}, VersionRange{1, 2}, 2, false}} {
-		if v, ok := c.a.HighestCommon(c.b); ok != c.ok || ok && v != c.want {
-			t.Errorf("%v.Common(%v) = %d, %v; want %d, %v", c.a, c.b, v, ok, c.want, c.ok)
-		}
-	}
-	if (VersionRange{1, 1}).String() != "1" || (VersionRange{1, 3}).String() != "1 to 3" {
-		t.Error("VersionRange.String does not give 1 and 1 to 3")
 	}
 }
 

@@ -1,7 +1,6 @@
 package peermsg
 
 import (
-	"bytes"
 	"encoding/hex"
 	"math"
 	"reflect"
@@ -37,16 +36,6 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 		if got := hex.EncodeToString(p.PackMessage(nil, n)); got != packed {
 			t.Errorf("leader %d: %s, want %s", leader, got, packed)
 		}
-	}
-	first, _ := hex.DecodeString("9e01ccfe05a165960101cc8000ccfe01010101010101090708")
-	h := Hello{Server: 254, ProcessID: 5, ClusterID: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
-		LinkVersions: VersionRange{1, 1}, RecordVersions: VersionRange{1, 1}, ClusterVersions: VersionRange{1, 1}, MaxMessageBytes: 9,
-		Nonce: 7, EchoedNonce: 8, QuorumGroups: QuorumGroupsUnknown}
-	if got := p.PackHello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
-		t.Errorf("the packed hello %x does not contain the released encoding %x", got, first[1:])
-	}
-	if got, err := UnpackHello(first); err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
 }
 

@@ -25,10 +25,8 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 		case *FaultReport:
 			m.Faults = faultsOf(m.Faults.entries()) // without the reserved values, and with nil for an empty list
 		case *FollowerInfo:
-			m.ClusterVersion, m.BlocksAutoFinalize = 0, false // these fields are not encoded
-			m.Listed = ListedRule{}
+			m.Listed = ListedRule{} // these fields are not encoded
 			m.HasStandaloneData = false
-			m.ReadsRuns = false
 		}
 		all = append(all, m)
 	}

@@ -5,13 +5,6 @@ import "troupe/wire"
 // A reconfiguration is logged as two records. The first has the old and the new membership (joint consensus), and no
 // record follows it until it is committed. The second carries the reply to the client.
 
-// ClusterVersionQuorumGroups is the cluster version that allows groups and weights in a reconfiguration.
-const ClusterVersionQuorumGroups = 4
-
-// ClusterVersionMultiAddress is the cluster version that allows several addresses per server, separated by |, in a
-// reconfiguration.
-const ClusterVersionMultiAddress = 4
-
 // MembershipChange is the body of an OpChangeServers record, which replaces one membership by another. Both are in the
 // format of /zookeeper/config, without the version.
 type MembershipChange struct{ OldMembership, NewMembership string }

@@ -29,8 +29,8 @@ const (
 	FlagFromZooKeeper                         // from Apache ZooKeeper during a migration; its ACLs are already checked
 	FlagLocalSession                          // the request comes from a local session, as in ZooKeeper's localSessionsEnabled; set by the client's server
 	FlagNoDigestACL                           // ACLs may not use the digest scheme
-	FlagMemoryFull                            // too few servers have free memory, so the record must not add data; since ClusterVersionMemoryAlarm
-	FlagMemoryLow                             // a server lacks the memory to delete a large subtree in one record; since ClusterVersionMemoryAlarm
+	FlagMemoryFull                            // too few servers have free memory, so the record must not add data
+	FlagMemoryLow                             // a server lacks the memory to delete a large subtree in one record
 	FlagKeeperClient                          // the client speaks ClickHouse Keeper's protocol; set by its server; since ClusterVersionKeeperPaths
 )
 

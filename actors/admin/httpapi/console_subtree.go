@@ -226,8 +226,7 @@ func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *s
 	return last, err
 }
 
-// canCheckStat reports whether a multi may have checkStat and setACL. That is not so while the server follows Apache ZooKeeper,
-// or before an upgrade from 0.1 is finalized.
+// canCheckStat reports whether a multi may have checkStat and setACL. That is not so while the server follows Apache ZooKeeper.
 func canCheckStat(tree *responder.TreeStats) bool {
 	return tree == nil || tree.ClusterVersion >= schema.ClusterVersionSubtreeRestore // when in doubt, fail rather than check less
 }

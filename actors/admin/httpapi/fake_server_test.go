@@ -82,7 +82,6 @@ func newFakeServer(t *testing.T) *fakeServer {
 		Reload:             func(event.Operator) (_, _ []string, _ error) { return nil, nil, f.refusal },
 		ShedConnections:    func(int) int { return 0 },
 		StepDown:           func() {},
-		FinalizeUpgrade:    func(bool) {},
 		TransferLeadership: func(wire.ServerID) {},
 		DialInProcess:      f.dial,
 	}

@@ -46,8 +46,8 @@ func (cl *Clients) End() (created []wire.SessionID) {
 
 // Admit handles a client's request to open or resume a session. It returns the request to send to the leader, or nil if
 // this server can answer by itself, as for a local session.
-func (cl *Clients) Admit(c actor.Context, q *sessions.Admit, clusterVersion uint8) *peermsg.OpenSessionRequest {
-	answer, ask := cl.Clients.Admit(q, clusterVersion, cl.localSessions.Now())
+func (cl *Clients) Admit(c actor.Context, q *sessions.Admit) *peermsg.OpenSessionRequest {
+	answer, ask := cl.Clients.Admit(q, cl.localSessions.Now())
 	cl.localSessions.ReportMetrics()
 	SendToTree(c, cl.tree, answer)
 	return ask

@@ -14,7 +14,6 @@ import (
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // TestTransfer_WaitsForAFreeSlot: a transfer frees its slot whether it completes or fails.
@@ -33,7 +32,7 @@ func TestTransfer_WaitsForAFreeSlot(t *testing.T) {
 	})
 	for _, id := range observers {
 		join := peermsg.JoinAttemptID(id)
-		for _, m := range []peermsg.PeerMessage{&peermsg.FollowerInfo{JoinAttemptID: join, NeedSnapshot: true, ClusterVersion: schema.MaxClusterVersion},
+		for _, m := range []peermsg.PeerMessage{&peermsg.FollowerInfo{JoinAttemptID: join, NeedSnapshot: true},
 			&peermsg.AckEpoch{JoinAttemptID: join, Epoch: 0, NewlyAccepted: true}, &peermsg.AckNewLeader{JoinAttemptID: join, Zxid: 1 << 40}} {
 			b.root.Send(b.leader, &role.Received{From: id, Message: m})
 		}

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/credentials/insecure"
-
 	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
@@ -43,25 +41,20 @@ func awaitEnd(t *testing.T, c net.Conn) {
 	}
 }
 
-const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-
-// settings is an empty HTTP/2 SETTINGS frame.
-const settings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
-
 // TestAdmit_ClosesStalledConnections: a connection times out if the client stalls at any point before its Hello.
 func TestAdmit_ClosesStalledConnections(t *testing.T) {
 	t.Parallel()
 	o := setup{timeout: waitTimeout, change: func(o *NetworkOptions) { o.helloTimeout = 2 * time.Second }} // long enough for the real servers' handshakes
 	_, a, b := pair(t, o)
 	var silent []net.Conn
-	for _, sent := range []string{"", "P", preface, preface + settings} {
+	for _, sent := range []string{"", "P", tcpPreface, tcpPreface + "\x00", harmlessPreface} {
 		c := raw(t, a)
 		if _, err := c.Write([]byte(sent)); err != nil {
 			t.Fatal(err)
 		}
 		silent = append(silent, c)
 	}
-	x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
+	x := openStream(t, a)
 	if st := x.refused(connectRequest()); st.Message() == "" {
 		t.Errorf("refusal = %v, want one with a reason", st)
 	}
@@ -111,27 +104,12 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	wait.Until(t, "the ends of all connections are noticed", func() bool { return a.net.port.Stats().FromUnknownHosts == 0 && a.net.port.Stats().FromMembers == 0 })
 }
 
-// TestAdmit_LimitsBytesReadBeforeTheHandshake: a connection is cut if it sends too much before its Hello, in HTTP/2
-// frames that are ignored or in one long message.
 func TestAdmit_LimitsBytesReadBeforeTheHandshake(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
-	c := raw(t, a)
-	// HTTP/2 frames of an unknown kind, which are skipped.
-	junk := append([]byte{0, 0x40, 0, 0xee, 0, 0, 0, 0, 0}, make([]byte, 0x4000)...)
-	if _, err := c.Write([]byte(preface + settings)); err != nil {
-		t.Fatal(err)
-	}
-	var err error
-	for i := 0; err == nil; i++ {
-		if i > 10_000 {
-			t.Fatal("the server keeps reading beyond the byte limit")
-		}
-		_, err = c.Write(junk)
-	}
-	x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
-	if st := x.refused(framed(append([]byte{kindHello}, make([]byte, 2<<20)...), nil)); !strings.Contains(st.String(), "Unavailable") {
-		t.Errorf("got %v, want a text with \"Unavailable\"", st)
+	openStream(t, a).refused(framed(append([]byte{kindHello}, make([]byte, 2<<20)...), nil))
+	if n := a.net.Counters().BadFrames.Load(); n != 1 {
+		t.Errorf("%d packets were refused as malformed, want 1", n)
 	}
 	exchange(t, a, b)
 }

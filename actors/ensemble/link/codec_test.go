@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
-	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -43,7 +42,7 @@ func FuzzCodec_Unmarshal(f *testing.F) {
 	c := newCodec()
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var ours, theirs remote.RemoteMessage
-		err := c.Unmarshal(mem.BufferSlice{mem.SliceBuffer(b)}, &ours)
+		err := c.decode(b, &ours, new(batchMemory))
 		if want := proto.Unmarshal(b, &theirs); (err == nil) != (want == nil) || err == nil && !proto.Equal(&ours, &theirs) {
 			t.Errorf("the codec decodes %v, %v; protobuf decodes %v, %v", &ours, err, &theirs, want)
 		}
@@ -54,27 +53,21 @@ func FuzzCodec_Unmarshal(f *testing.F) {
 func TestCodec_IsCompatibleWithProtobuf(t *testing.T) {
 	c := newCodec()
 	for name, m := range messages(100_000) {
-		out, err := c.Marshal(m)
+		out, err := c.encode(nil, nil, m)
 		if err != nil {
 			t.Fatal(name, err)
 		}
 		var theirs remote.RemoteMessage
-		if err := proto.Unmarshal(out.Materialize(), &theirs); err != nil || !proto.Equal(m, &theirs) {
+		if err := proto.Unmarshal(bytes.Join(out, nil), &theirs); err != nil || !proto.Equal(m, &theirs) {
 			t.Errorf("%s: protobuf decoded %v, %v; want the original message", name, &theirs, err)
 		}
 		b, err := proto.Marshal(m)
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		for _, n := range []int{1, 3, 16 << 10, len(b) + 1} { // gRPC passes a message in pieces
-			var parts mem.BufferSlice
-			for rest := b; len(rest) > 0; rest = rest[min(n, len(rest)):] {
-				parts = append(parts, mem.SliceBuffer(rest[:min(n, len(rest))]))
-			}
-			var ours remote.RemoteMessage
-			if err := c.Unmarshal(parts, &ours); err != nil || !proto.Equal(m, &ours) {
-				t.Errorf("%s in pieces of %d bytes: error = %v, want none and the original message", name, n, err)
-			}
+		var ours remote.RemoteMessage
+		if err := c.decode(b, &ours, new(batchMemory)); err != nil || !proto.Equal(m, &ours) {
+			t.Errorf("%s: error = %v, want none and the original message", name, err)
 		}
 	}
 }

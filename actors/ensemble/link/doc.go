@@ -23,9 +23,8 @@
 // Without a quorum secret or certificates, a stream from an unlisted address must be confirmed before it is accepted:
 // see verify_source_address.go.
 //
-// Below the remote, a stream uses one of two transports, which negotiate.go chooses for each connection: packets on plain
-// TCP or TLS (tcp_transport.go, packet.go), or gRPC (grpc_transport.go). The first merges a link's two streams onto one
-// connection. Admission, authentication and the guard are the same for both.
+// Below the remote, a stream is packets on plain TCP or TLS (connect.go, tcp_transport.go, packet.go). A link's two streams
+// are merged onto one connection.
 //
 // A link measures its backlog (package backlog). While it has one, the messages on which session leases depend also travel on a
 // side connection (bypass.go).

@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/event"
+	"troupe/actors/telemetry/version"
 	"troupe/cluster/handshake"
 	"troupe/cluster/silence"
 	"troupe/wire/peermsg"
@@ -23,6 +24,9 @@ const (
 	// handshakeRoundTrips counts TCP, TLS, the preface, the connect request and two Hellos.
 	handshakeRoundTrips = 6
 )
+
+var errOlderRelease = fmt.Errorf("runs a release before %[1]s, which cannot be in an ensemble with %[2]s: "+
+	"upgrade all servers to %[1]s first, or stop all servers and then upgrade them", version.Previous, version.Number)
 
 // dial opens a stream to the peer. The first Hello on it may have waited for the connection for
 // so long that it is out of date, so onConnected sends another one.
@@ -138,15 +142,12 @@ func (l *Link) refuse(g *helloReceived, err error) {
 // checkHello returns why this server rejects the peer, or nil.
 func (l *Link) checkHello(h *peermsg.Hello) error {
 	mine := l.buildHello()
-	for _, v := range []struct {
-		what         string
-		here, theirs peermsg.VersionRange
-	}{{"link protocol version", mine.LinkVersions, h.LinkVersions}, {"log record version", mine.RecordVersions, h.RecordVersions},
-		{"cluster version", mine.ClusterVersions, h.ClusterVersions}} {
-		if _, ok := v.here.HighestCommon(v.theirs); !ok {
-			return fmt.Errorf("server %d and server %d run incompatible releases: they have no %s in common (supported: %s and %s); upgrade the older server",
-				mine.Server, h.Server, v.what, v.here, v.theirs)
-		}
+	switch {
+	case h.LinkVersions.High < mine.LinkVersions.Low:
+		return fmt.Errorf("server %d %w", h.Server, errOlderRelease)
+	case h.LinkVersions.Low > mine.LinkVersions.High:
+		return fmt.Errorf("server %d is more than one release ahead of server %d: upgrade one release at a time, "+
+			"or stop all servers and then upgrade them", h.Server, mine.Server)
 	}
 	voters, differences := CompareMemberships(mine.Members, h.Members)
 	if voters > 1 && !handshake.LeaderSetsVoters(mine, *h) {

@@ -69,11 +69,8 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 		wrong func(*peermsg.Hello)
 		words []string
 	}{
-		"link versions": {func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 7, High: 9} },
-			[]string{"no link protocol version", "1", "7 to 9"}},
-		"record versions": {func(h *peermsg.Hello) { h.RecordVersions = peermsg.VersionRange{Low: 3, High: 3} },
-			[]string{"no log record version", "1 to 2", "3"}},
-		"evaluation": {func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 2, High: 3} }, []string{"no cluster version", "2 to 3"}},
+		"two releases apart": {func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 1, High: minLinkVersion - 1} },
+			[]string{"release", "or stop all servers and then upgrade them"}},
 		"members": {func(h *peermsg.Hello) {
 			h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}, peermsg.Member{ID: 4, Voter: true})
 		}, []string{"server 1", "server 2", "[1 2]", "[1 2 3 4]"}},
@@ -104,7 +101,7 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 // them logs both texts once.
 func TestLink_LogsRefusalsOnce(t *testing.T) {
 	t.Parallel()
-	a, b := startPairWithHello(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 7, High: 7} })
+	a, b := startPairWithHello(t, func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 1, High: 1} })
 	for _, s := range []*testServer{a, b} {
 		wait.Until(t, "three refusals", func() bool { return s.net.Counters().StreamsRefused.Load() >= 3 })
 		for _, line := range []string{"peer_rejected", "rejected_by_peer"} {

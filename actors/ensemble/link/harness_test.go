@@ -292,11 +292,10 @@ func (f *testNetwork) listen(t testing.TB, id wire.ServerID, peers []wire.Server
 		members = append(members, peermsg.Member{ID: p, Voter: true})
 		addresses[p] = "" // the test network resolves this peer's address at dial time
 	}
-	s.hello.Store(&peermsg.Hello{ProcessID: incarnations.Add(1), Members: members,
-		RecordVersions: peermsg.VersionRange{Low: 1, High: 2}, ClusterVersions: peermsg.VersionRange{Low: 1, High: 1}})
+	s.hello.Store(&peermsg.Hello{ProcessID: incarnations.Add(1), Members: members})
 	options := NetworkOptions{System: s.system, Self: id, Bind: o.bind, Addresses: addresses, Resolve: f.address,
 		Security: o.security, Dial: f.dialer(id, &s.dead), Log: z,
-		PeerTimeout: 10 * waitTimeout} // long, so that gRPC's keepalive does not fire on a busy machine
+		PeerTimeout: 10 * waitTimeout}
 	if o.change != nil {
 		o.change(&options)
 	}

@@ -2,18 +2,16 @@ package link
 
 import (
 	"context"
-	"io"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -24,26 +22,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// rawStream is a stream that a plain gRPC client has opened, which speaks Remote's protocol.
+// rawStream is a connection on which a test sends the packets of a link itself.
 type rawStream struct {
-	t       *testing.T
-	stream  remote.Remoting_ReceiveClient
-	refusal error // the error, if the stream could not be opened
+	t    *testing.T
+	conn net.Conn
 }
 
-func openStream(t *testing.T, address string, how credentials.TransportCredentials, more ...grpc.DialOption) *rawStream {
-	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+address, append(more, grpc.WithTransportCredentials(how))...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = conn.Close() })
-	a := &rawStream{t: t}
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-	t.Cleanup(cancel)
-	a.stream, a.refusal = remote.NewRemotingClient(conn).Receive(ctx)
-	return a
-}
+func openStream(t *testing.T, s *testServer) *rawStream { return &rawStream{t: t, conn: raw(t, s)} }
 
 // batch wraps a MessageBatch in a RemoteMessage.
 func batch(b *remote.MessageBatch) *remote.RemoteMessage {
@@ -67,8 +52,7 @@ func framed(b []byte, f func(*remote.MessageBatch)) *remote.RemoteMessage {
 // validHello returns a valid Hello from server 2 to server 1.
 func validHello() []byte {
 	return packHello(&peermsg.Hello{Server: 2, ProcessID: incarnations.Add(1), Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}},
-		LinkVersions: peermsg.VersionRange{Low: 1, High: 1}, RecordVersions: peermsg.VersionRange{Low: 1, High: 1},
-		ClusterVersions: peermsg.VersionRange{Low: 1, High: 1}, Nonce: 5})
+		LinkVersions: peermsg.VersionRange{Low: minLinkVersion, High: maxLinkVersion}, Nonce: 5})
 }
 
 // connectRequest is the first message on a stream.
@@ -80,17 +64,21 @@ func connectRequest() *remote.RemoteMessage {
 // refused sends messages, and returns the status with which the stream ends.
 func (a *rawStream) refused(messages ...*remote.RemoteMessage) *status.Status {
 	a.t.Helper()
-	if a.refusal != nil {
-		return status.Convert(a.refusal)
-	}
+	sent := []byte(tcpPreface)
 	for _, m := range messages {
-		if err := a.stream.Send(m); err != nil && err != io.EOF {
-			a.t.Fatal(err)
-		}
+		sent = append(sent, messagePacket(a.t, m)...)
+	}
+	if err := a.conn.SetDeadline(time.Now().Add(waitTimeout)); err != nil {
+		a.t.Fatal(err)
+	}
+	_, _ = a.conn.Write(sent) // the server may end the stream before it has read everything
+	packets := newPacketConn(a.conn, a.conn)
+	if _, err := readPreface(packets.reader); err != nil {
+		return status.Convert(err)
 	}
 	for {
-		m, err := a.stream.Recv()
-		if err != nil {
+		m := new(remote.RemoteMessage)
+		if _, err := packets.read(m, maxBatch); err != nil {
 			return status.Convert(err)
 		}
 		if m.GetConnectResponse() == nil {
@@ -172,7 +160,7 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	} {
 		for _, first := range []bool{true, false} {
 			before := a.net.Counters().BadFrames.Load()
-			x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
+			x := openStream(t, a)
 			messages := []*remote.RemoteMessage{m}
 			if !first {
 				messages = []*remote.RemoteMessage{connectRequest(), m}
@@ -202,33 +190,12 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	}
 }
 
-// TestGuard_RefusesUnaryGRPCCalls: unary gRPC calls are refused, because their handlers in Proto.Actor's remote panic.
-func TestGuard_RefusesUnaryGRPCCalls(t *testing.T) {
-	t.Parallel()
-	_, a, b := pair(t, setup{})
-	conn, err := grpc.NewClient("passthrough:///"+a.net.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	client := remote.NewRemotingClient(conn)
-	ctx := context.Background()
-	_, err1 := client.ListProcesses(ctx, &remote.ListProcessesRequest{})
-	_, err2 := client.GetProcessDiagnostics(ctx, &remote.GetProcessDiagnosticsRequest{})
-	for _, err := range []error{err1, err2} {
-		if status.Code(err) != codes.Unimplemented {
-			t.Errorf("error = %v, want the status Unimplemented", err)
-		}
-	}
-	exchange(t, a, b)
-}
-
 // TestGuard_RejectsImpostorWhileLinkIsUp: a second stream with a valid Hello of server 2 is refused while the link to
 // server 2 is up. The frames that follow are dropped.
 func TestGuard_RejectsImpostorWhileLinkIsUp(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
-	x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
+	x := openStream(t, a)
 	st := x.refused(connectRequest(), framed(validHello(), nil), framed(encodeFrameHeader(kindGoodbye, 5, 1), nil))
 	if !strings.Contains(st.Message(), "id 2 is in use") {
 		t.Errorf("got %v, want a text with \"id 2 is in use\"", st)
@@ -244,8 +211,7 @@ func TestGuard_RejectsImpostorWhileLinkIsUp(t *testing.T) {
 func TestGuard_RecoversFromPanics(t *testing.T) {
 	t.Parallel()
 	_, a, _ := pair(t, setup{})
-	ctx := peer.NewContext(context.Background(), &peer.Peer{Addr: streamOrigin{conn: a.inbound(2).conn}})
-	err := a.net.interceptInbound(nil, &fakeStream{ctx: ctx}, nil, func(any, grpc.ServerStream) error { panic("a bug") })
+	err := a.net.serveStream(a.inbound(2).conn, panickingStream{})
 	if status.Code(err) != codes.InvalidArgument {
 		t.Errorf("error = %v, want the status InvalidArgument", err)
 	}
@@ -302,10 +268,7 @@ func (s *testServer) sendRawFrame(peer wire.ServerID, f func(*Link) []byte) {
 	receive(s.t, "the frame goes out", done)
 }
 
-// fakeStream is a stream that has only a context.
-type fakeStream struct {
-	grpc.ServerStream
-	ctx context.Context
-}
+type panickingStream struct{ grpc.ServerStream }
 
-func (f *fakeStream) Context() context.Context { return f.ctx }
+func (panickingStream) Context() context.Context { return context.Background() }
+func (panickingStream) RecvMsg(any) error        { panic("a bug") }

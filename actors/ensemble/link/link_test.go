@@ -32,12 +32,7 @@ func exchange(t testing.TB, a, b *testServer) {
 
 func TestLink_DeliversInOrder(t *testing.T) {
 	t.Parallel()
-	t.Run("TCP", func(t *testing.T) { checkDeliveryInOrder(t, setup{}) })
-	// This transport queues a frame, whose buffer must then not be reused.
-	t.Run("gRPC", func(t *testing.T) { checkDeliveryInOrder(t, setup{change: grpcOnly(1)}) })
-}
-
-func checkDeliveryInOrder(t *testing.T, o setup) {
+	o := setup{}
 	_, a, b := pair(t, o)
 	const n = 5000
 	for i := range uint64(n) {
@@ -202,8 +197,7 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 	}
 }
 
-// TestLink_ReplacesBrokenConnections: the link recovers if its connection breaks, and on gRPC if either of its two
-// connections breaks, or both.
+// TestLink_ReplacesBrokenConnections: the link recovers if its connection breaks.
 func TestLink_ReplacesBrokenConnections(t *testing.T) {
 	t.Parallel()
 	f, a, b := pair(t, setup{timeout: time.Minute})
@@ -212,12 +206,6 @@ func TestLink_ReplacesBrokenConnections(t *testing.T) {
 		again(t, a, b)
 		exchange(t, a, b)
 	}
-	f, a, b = pair(t, setup{timeout: time.Minute, change: grpcOnly(1, 2)})
-	f.reset(1, 2)
-	again(t, a, b)
-	f.reset(2, 1)
-	again(t, a, b)
-	exchange(t, a, b)
 }
 
 // TestLink_TimesOutOnSilentPeer: the link breaks on both sides after PeerTimeout if nothing arrives in one

@@ -19,8 +19,7 @@ import (
 )
 
 // tcpPreface is the first thing that each side sends on a connection of the TCP transport, inside TLS if there is TLS.
-// It has the length and the first byte of HTTP/2's preface, so a server that knows only gRPC answers with HTTP/2's
-// settings, and closes the connection without logging an error. The NUL tells a service mesh that this is not HTTP.
+// The NUL tells a service mesh that this is not HTTP.
 const tcpPreface = "P\x00troupe peer packets 1\n"
 
 // After the preface, a connection carries packets: one byte for the kind, the length of the body in three bytes

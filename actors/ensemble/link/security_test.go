@@ -8,9 +8,6 @@ import (
 	"sync"
 	"testing"
 
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
-
 	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
@@ -132,20 +129,20 @@ func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 	t.Parallel()
 	foreign := certtest.SelfSigned(t, certtest.NamedTemplate("foreign", "127.0.0.1")).TLS()
 	_, a, b := pair(t, setup{security: secret(t, aSecret)})
-	for name, how := range map[string]credentials.TransportCredentials{
-		"plain":          insecure.NewCredentials(),
-		"no certificate": credentials.NewTLS(&tls.Config{InsecureSkipVerify: true}),
-		"TLS 1.2": credentials.NewTLS(&tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12,
-			Certificates: foreign}),
-		"its own certificate": credentials.NewTLS(&tls.Config{InsecureSkipVerify: true, Certificates: foreign}),
+	for name, how := range map[string]*tls.Config{
+		"plain":               nil,
+		"no certificate":      {InsecureSkipVerify: true},
+		"TLS 1.2":             {InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, Certificates: foreign},
+		"its own certificate": {InsecureSkipVerify: true, Certificates: foreign},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := a.net.port.Stats().Rejected
-			x := openStream(t, a.net.Addr().String(), how)
-			if x.stream != nil {
-				if st := x.refused(connectRequest(), framed(validHello(), nil)); strings.Contains(st.Message(), "in use") {
-					t.Error("the Hello of an unauthenticated client reached the link actor")
-				}
+			x := openStream(t, a)
+			if how != nil {
+				x.conn = tls.Client(x.conn, how)
+			}
+			if st := x.refused(connectRequest(), framed(validHello(), nil)); strings.Contains(st.Message(), "in use") {
+				t.Error("the Hello of an unauthenticated client reached the link actor")
 			}
 			wait.Until(t, "the connection is counted", func() bool { return a.net.port.Stats().Rejected > before })
 			exchange(t, a, b)

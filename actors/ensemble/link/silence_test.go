@@ -55,21 +55,19 @@ func (p *peerConn) dropFrames(drop bool) {
 	p.out.up = !drop
 }
 
-func TestSilence_LinkEndsAfterTheLimitOrIfThePeerWouldNotWait(t *testing.T) {
+func TestSilence_LinkEndsAfterTheLimit(t *testing.T) {
 	t.Parallel()
-	for version, want := range map[uint8]int{linkVersionStandby: heartbeatsPerTimeout + 1, linkVersionWaits: 10*heartbeatsPerTimeout + 1} {
-		f, a, b := pair(t, setup{stepped: true})
-		a.followWithoutTheThird(2)
-		b.keepSilentLink(1, 100) // it learns from the heartbeats that it is not heard, and must not close first
-		a.inside(2, func(_ actor.Context, l *Link) { l.peerHello.LinkVersions.High = version })
-		f.blackhole(2, 1, true)
-		ticks := 0
-		for ; len(a.links[2].downs) == 0 && ticks < 2*want; ticks++ {
-			a.tick(2)
-		}
-		if ticks != want {
-			t.Errorf("link version %d: the link ends at tick %d, want %d", version, ticks, want)
-		}
+	const want = 10*heartbeatsPerTimeout + 1
+	f, a, b := pair(t, setup{stepped: true})
+	a.followWithoutTheThird(2)
+	b.keepSilentLink(1, 100) // it learns from the heartbeats that it is not heard, and must not close first
+	f.blackhole(2, 1, true)
+	ticks := 0
+	for ; len(a.links[2].downs) == 0 && ticks < 2*want; ticks++ {
+		a.tick(2)
+	}
+	if ticks != want {
+		t.Errorf("the link ends at tick %d, want %d", ticks, want)
 	}
 }
 

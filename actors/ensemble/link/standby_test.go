@@ -31,20 +31,17 @@ func (s *testServer) tickAndSettle(peer *testServer) {
 	}
 }
 
-func TestStandby_SendsFewerHeartbeatsUnlessThePeerIsAnEarlierRelease(t *testing.T) {
+func TestStandby_SendsFewerHeartbeats(t *testing.T) {
 	t.Parallel()
-	for version, want := range map[uint8]uint64{1: 24, linkVersionStandby: 6} {
-		_, a, b := pair(t, setup{stepped: true})
-		a.inside(2, func(_ actor.Context, l *Link) { l.peerHello.LinkVersions.High = version })
-		a.setStandby(2, true)
-		b.setStandby(1, true)
-		for range 24 {
-			a.tickAndSettle(b)
-			b.tickAndSettle(a)
-		}
-		if got := a.net.peers.get(2).framesSent(); got != want {
-			t.Errorf("link version %d: %d heartbeats in 24 ticks, want %d", version, got, want)
-		}
+	_, a, b := pair(t, setup{stepped: true})
+	a.setStandby(2, true)
+	b.setStandby(1, true)
+	for range 24 {
+		a.tickAndSettle(b)
+		b.tickAndSettle(a)
+	}
+	if got := a.net.peers.get(2).framesSent(); got != 6 {
+		t.Errorf("%d heartbeats in 24 ticks, want 6", got)
 	}
 }
 

@@ -3,10 +3,8 @@ package link
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"io"
-	"net"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -22,20 +20,10 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
-	"troupe/wire"
 )
-
-// grpcOnly makes the given servers behave like a release without the TCP transport.
-func grpcOnly(ids ...wire.ServerID) func(*NetworkOptions) {
-	return func(o *NetworkOptions) { o.grpcOnly = slices.Contains(ids, o.Self) }
-}
 
 // plainSockets bypasses the test network's connections, which have no file descriptor to write to directly.
 func plainSockets(o *NetworkOptions) { o.Dial = nil }
-
-func (s *testServer) receivesOnTCP(peer wire.ServerID) bool {
-	return s.inbound(peer).conn.tcp.Load() != nil
-}
 
 func (f *testNetwork) openConns() int {
 	f.mu.Lock()
@@ -50,8 +38,8 @@ func TestTCPTransport_UsesOneConnection(t *testing.T) {
 		exchange(t, a, b)
 		wait.Until(t, "one connection is left", func() bool { return f.openConns() == 1 })
 		exchange(t, a, b)
-		if !a.receivesOnTCP(2) || !b.receivesOnTCP(1) || len(a.links[2].downs) > 0 {
-			t.Errorf("%v: the link uses gRPC, or went down:\n%s", security, a.log)
+		if len(a.links[2].downs) > 0 {
+			t.Errorf("%v: the link went down:\n%s", security, a.log)
 		}
 		a.close()
 		receive(t, "down", b.links[1].downs)
@@ -68,7 +56,7 @@ func TestTCPTransport_WritesOnTheSendersGoroutine(t *testing.T) {
 	exchange(t, a, b)
 	p := a.net.peers.get(2)
 	p.mu.Lock()
-	conn := p.stream.transport.(*tcpOutbound).dialed
+	conn := p.stream.transport.dialed
 	p.mu.Unlock()
 	var inline atomic.Bool
 	conn.writeMu.Lock()
@@ -87,12 +75,12 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// TestTransports_QueueWhileThePeerDoesNotRead: a sender does not block, in either direction, and order is kept when
+// TestTCPTransport_QueueWhileThePeerDoesNotRead: a sender does not block, in either direction, and order is kept when
 // writes change from direct to queued and back.
-func TestTransports_QueueWhileThePeerDoesNotRead(t *testing.T) {
+func TestTCPTransport_QueueWhileThePeerDoesNotRead(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]setup{
-		"plain": {change: plainSockets}, "TLS": {change: plainSockets, security: secret(t, aSecret)}, "gRPC": {change: grpcOnly(1)},
+		"plain": {change: plainSockets}, "TLS": {change: plainSockets, security: secret(t, aSecret)},
 	} {
 		o.timeout = 10 * waitTimeout
 		_, a, b := pair(t, o)
@@ -101,7 +89,7 @@ func TestTransports_QueueWhileThePeerDoesNotRead(t *testing.T) {
 			free := make(chan struct{})
 			hold := func(m []byte) error { <-free; to.got <- m[:8]; return nil }
 			to.deliver.Store(&hold)
-			const messages = 120 // of 100 kB: more than the sockets and gRPC's window buffer
+			const messages = 120 // of 100 kB: more than the sockets buffer
 			for i := range uint64(2 * messages) {
 				if i == messages {
 					close(free)
@@ -113,68 +101,6 @@ func TestTransports_QueueWhileThePeerDoesNotRead(t *testing.T) {
 					t.Fatalf("%s: message %d has the number %x", name, i, m)
 				}
 			}
-		}
-	}
-}
-
-// TestNegotiate_FollowsUpgradeAndRollback: neither side logs a warning or counts a failure because of the other's release.
-func TestNegotiate_FollowsUpgradeAndRollback(t *testing.T) {
-	t.Parallel()
-	for _, security := range []quorumport.Security{quorumport.AuthByAddress(), secret(t, aSecret)} {
-		f := newTestNetwork()
-		current, earlier := setup{security: security}, setup{security: security, change: grpcOnly(2)}
-		a := f.start(t, 1, []wire.ServerID{2}, current)
-		for i, o := range []setup{earlier, current, earlier} {
-			b := f.start(t, 2, []wire.ServerID{1}, o)
-			awaitLinkUp(t, a, b)
-			exchange(t, a, b)
-			if want := i == 1; a.receivesOnTCP(2) != want || b.receivesOnTCP(1) != want {
-				t.Errorf("%v, process %d: want the TCP transport in both directions: %v", security, i, want)
-			}
-			if c := b.net.Counters(); b.net.port.Stats().Rejected+c.StreamsRefused.Load() > 0 {
-				t.Errorf("%v, process %d has rejected something:\n%s", security, i, b.log)
-			}
-			b.close()
-			receive(t, "down", a.links[2].downs)
-		}
-	}
-}
-
-// closesOnTCPPreface is a connection through a proxy that closes without an answer when it sees tcpPreface.
-type closesOnTCPPreface struct {
-	net.Conn
-	closes func() bool
-}
-
-func (c closesOnTCPPreface) Write(b []byte) (int, error) {
-	if string(b) == tcpPreface && c.closes() {
-		return len(b), c.Conn.(*net.TCPConn).CloseRead()
-	}
-	return c.Conn.Write(b)
-}
-
-func TestNegotiate_ThroughProxy(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		closes  int64 // how many connections the proxy closes, for each server
-		wantTCP bool
-	}{"only HTTP/2 passes": {1 << 60, false}, "the server came up late": {1, true}} {
-		f := newTestNetwork()
-		o := setup{change: func(o *NetworkOptions) {
-			var seen atomic.Int64
-			o.Dial = func(ctx context.Context, _ wire.ServerID, address string) (net.Conn, error) {
-				conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-				if err != nil {
-					return nil, err
-				}
-				return closesOnTCPPreface{conn, func() bool { return seen.Add(1) <= c.closes }}, nil
-			}
-		}}
-		a, b := f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
-		awaitLinkUp(t, a, b)
-		exchange(t, a, b)
-		if a.receivesOnTCP(2) != c.wantTCP || b.receivesOnTCP(1) != c.wantTCP {
-			t.Errorf("%s: want the TCP transport in both directions: %v", name, c.wantTCP)
 		}
 	}
 }
@@ -225,12 +151,6 @@ func TestTCPTransport_RefusesBadInput(t *testing.T) {
 	exchange(t, a, b)
 	if len(a.links[2].downs) > 0 {
 		t.Error("the link went down")
-	}
-}
-
-func TestTCPPreface_LooksLikeHTTP2ToEarlierReleases(t *testing.T) {
-	if len(tcpPreface) != len(preface) || tcpPreface[0] != preface[0] {
-		t.Errorf("tcpPreface = %q, want the length and the first byte of %q", tcpPreface, preface)
 	}
 }
 

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/asynkron/protoactor-go/remote"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 
 	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/wait"
@@ -57,9 +56,12 @@ func TestSourceVerification_AcceptsPeersBehindNAT(t *testing.T) {
 // unlistedStream opens a stream to a server as a peer would, but from an address that is not in the membership.
 func unlistedStream(t *testing.T, s *testServer) *rawStream {
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP("127.0.0.9")}}
-	return openStream(t, s.net.Addr().String(), insecure.NewCredentials(), grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		return d.DialContext(ctx, "tcp", address)
-	}))
+	conn, err := d.Dial("tcp", s.net.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return &rawStream{t: t, conn: conn}
 }
 
 // claim returns a Hello that claims to be from server 2.
@@ -140,11 +142,9 @@ func TestSourceVerification_SucceedsDespiteImpostors(t *testing.T) {
 	f.setAddress(2, deadport.Closed(t))
 	a := f.start(t, 1, []wire.ServerID{2}, o)
 	for i := range uint64(20) {
-		x := unlistedStream(t, a)
-		for _, m := range [][]byte{claim(i+1, 0), claim(i+1, i)} {
-			if err := x.stream.Send(framed(m, nil)); err != nil {
-				t.Fatal(err)
-			}
+		sent := slices.Concat([]byte(tcpPreface), messagePacket(t, framed(claim(i+1, 0), nil)), messagePacket(t, framed(claim(i+1, i), nil)))
+		if _, err := unlistedStream(t, a).conn.Write(sent); err != nil {
+			t.Fatal(err)
 		}
 	}
 	b := f.start(t, 2, []wire.ServerID{1}, o)

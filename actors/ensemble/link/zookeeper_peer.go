@@ -13,11 +13,11 @@ import (
 )
 
 // A server.N line may name a server that still runs Apache ZooKeeper, for example if an operator tries to replace one
-// server at a time. Its leader would take the preface of either transport for the length of a huge packet (see
-// peermsg.NewHelloRandom), and earlier releases accept no other preface. So the first plaintext link to a peer is preceded
+// server at a time. Its leader would take the preface for the length of a huge packet (see
+// peermsg.NewHelloRandom), and the previous release accepts no other. So the first plaintext link to a peer is preceded
 // by a message with a negative length.
 
-// harmlessPreface is no valid preface, so every release answers it with HTTP/2's SETTINGS frame.
+// harmlessPreface is no valid preface, and every release answers it: see serveLink.
 const harmlessPreface = "P\x00troupe pee\x80\x00\x00\x00 check \n"
 
 // zooKeeperPause is the time between two attempts at a ZooKeeper leader, which logs each of them.
@@ -36,7 +36,7 @@ func (p *peerConn) ruleOutZooKeeper(ctx context.Context, firstAddress int) error
 	if err != nil || len(answer) > 0 {
 		return err
 	}
-	// A peer that refuses this server hangs up too, and so may a proxy that passes only HTTP/2. Only a ZooKeeper leader
+	// A peer that refuses this server hangs up too. Only a ZooKeeper leader
 	// answers an observer. One that requires TLS or SASL reads no length.
 	answer, err = p.firstAnswerByte(ctx, firstAddress, observerInfo())
 	if err != nil || len(answer) == 0 {

@@ -81,9 +81,6 @@ func (d *dataIdentity) ClusterID() string {
 	return f.ClusterID()
 }
 
-// StoredClusterID returns the cluster id in this server's log, even if it is provisional.
-func (d *dataIdentity) StoredClusterID() string { return d.data.Log().ClusterID() }
-
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
 func (d *dataIdentity) hasOnlyImportedData() bool {
 	last := logreplay.LogEnd(d.data.Log())

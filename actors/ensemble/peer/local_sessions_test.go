@@ -25,7 +25,7 @@ func TestPeer_LocalSessionUpgradedWhileNotServingStaysGlobal(t *testing.T) {
 	s := actortest.New(t)
 	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},
 		Logger: zerolog.Nop()})
-	admitted := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 60_000, Password: []byte("a")}, true, local.Now()).(sessions.Attach)
+	admitted := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 60_000, Password: []byte("a")}, local.Now()).(sessions.Attach)
 	local.Sessions().FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: admitted.Session, SessionGeneration: admitted.Generation}})
 
 	last := wire.MakeZxid(1, 1)

@@ -15,7 +15,6 @@ import (
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // TestReadOnly_WaitsUntilTheDiskIsRead: until the disk has been read, the server does not know whether it has lost its data.
@@ -40,7 +39,6 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	o := standaloneOptions(s, answeringLog(s))
 	o.Leader.Tree, o.Follower.Tree = nodes.PID, nodes.PID
 	o.RecoveredLog.Config.Voters = []wire.ServerID{1, 2} // server 2 is unreachable, so there is no quorum
-	o.RecoveredLog.ClusterVersion = schema.MaxClusterVersion
 	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, OnStart: func() {}}
 	o.Leader.LocalSessions = true
 	o.LocalSessions = clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},

@@ -128,7 +128,7 @@ func (c *Inbound) peek() error {
 		return fmt.Errorf("the peer does not answer: %w", err)
 	}
 	switch first[0] {
-	case 'P', '{': // the first byte of the preface of either transport, or of a JSON request
+	case 'P', '{': // the first byte of a link's preface, or of a JSON request
 		c.peeked = first
 		return nil
 	case 0x16:

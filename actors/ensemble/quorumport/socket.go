@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// Socket is a TCP connection whose writes block, as TLS handshakes and gRPC expect, until SetNonblocking.
+// Socket is a TCP connection whose writes block, as TLS handshakes expect, until SetNonblocking.
 type Socket struct {
 	net.Conn
 	reader io.Reader

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The link's log lines and its choice of a transport depend on these errors.
+// The link's log lines depend on these errors.
 func TestSocketReader_FailsAsATCPConnDoes(t *testing.T) {
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {

@@ -27,11 +27,10 @@ type (
 
 // Options configure a Role.
 type Options struct {
-	Self           wire.ServerID
-	Tree           *actor.PID
-	LocalSessions  *clients.LocalSessions // the local sessions, owned by this actor; nil if they are disabled
-	ClusterVersion uint8                  // cluster version of the last record applied
-	WallMillis     int64                  // wall clock, milliseconds since 1970
+	Self          wire.ServerID
+	Tree          *actor.PID
+	LocalSessions *clients.LocalSessions // the local sessions, owned by this actor; nil if they are disabled
+	WallMillis    int64                  // wall clock, milliseconds since 1970
 }
 
 // Role is the actor that owns client sessions in read-only mode.
@@ -45,7 +44,7 @@ type Role struct {
 // New returns a Role actor.
 func New(o Options) *Role {
 	r := &Role{o: o, started: time.Now()}
-	r.sessions = sessions.NewReadOnlySessions(o.Self, o.LocalSessions.Sessions(), o.ClusterVersion, tickInterval, r.now(), o.WallMillis)
+	r.sessions = sessions.NewReadOnlySessions(o.Self, o.LocalSessions.Sessions(), tickInterval, r.now(), o.WallMillis)
 	return r
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"troupe/actors/ensemble/clients"
 	"troupe/cluster/sessions"
-	"troupe/wire/schema"
 )
 
 // TestReadOnlyMode_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a
@@ -16,10 +15,10 @@ import (
 func TestReadOnlyMode_PausesLocalSessionTimeouts(t *testing.T) {
 	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {},
 		OnExpired: func(int) {}, Logger: zerolog.Nop()})
-	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, true, local.Now()).(sessions.Attach); !ok {
+	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, local.Now()).(sessions.Attach); !ok {
 		t.Fatal("the local session was not created")
 	}
-	New(Options{Self: 1, LocalSessions: local, ClusterVersion: schema.MaxClusterVersion})
+	New(Options{Self: 1, LocalSessions: local})
 	at := time.Duration(0)
 	expired := func() (n int) {
 		for end := max(at, local.Now()) + time.Minute; at < end; at += tickInterval {

@@ -11,7 +11,6 @@ import (
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/cluster/startup"
 	"troupe/persistence/metadata"
-	"troupe/wire/schema"
 )
 
 // oldEnsemble is the state of a live migration, in which this server follows an Apache ZooKeeper ensemble (the old
@@ -92,7 +91,6 @@ func (r *Replica) onCutover(c actor.Context, m *apache.TakeoverDone) {
 	log := &r.peerOptions.RecoveredLog
 	log.UnappliedBatches = nil
 	log.AppliedZxid = m.Zxid
-	log.ClusterVersion = schema.ClusterVersionOfMigratedTxns
 	r.spawnPeer(c, m)
 }
 

@@ -7,20 +7,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 )
 
-// releasesInTheGate are the last release, and the last one with an earlier cluster version, which is the only way to
-// test that an upgrade is finalized.
-var releasesInTheGate = []string{"37ed9516", "bbcf546b"}
+// PreviousRelease is the commit of version.Previous.
+const PreviousRelease = "a594e324"
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
-// shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Other releases than releasesInTheGate need
+// shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Other releases than PreviousRelease need
 // TROUPE_RELEASES=all, because each takes a build.
 func ReleasedSource(t testing.TB, commit string) string {
 	t.Helper()
-	if !slices.Contains(releasesInTheGate, commit) && os.Getenv("TROUPE_RELEASES") != "all" {
+	if commit != PreviousRelease && os.Getenv("TROUPE_RELEASES") != "all" {
 		t.Skipf("needs the old release %s: set TROUPE_RELEASES=all", commit)
 	}
 	missing := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run()

@@ -20,9 +20,9 @@ func olderRelease(t *testing.T) string {
 func withoutPackage(t *testing.T, heading string, want int) []string {
 	t.Helper()
 	replace := strings.NewReplacer(
-		"dpkg -i /root/troupe_0.12.0_amd64.deb\nsystemctl start troupe", "troupe-previous start zoo.cfg",
-		"dpkg -i /root/troupe_0.12.0_amd64.deb", "troupe-previous restart zoo.cfg",
-		"dpkg -i /root/troupe_0.13.0_amd64.deb", "troupe restart zoo.cfg",
+		"dpkg -i /root/troupe_0.13.0_amd64.deb\nsystemctl start troupe", "troupe-previous start zoo.cfg",
+		"dpkg -i /root/troupe_0.13.0_amd64.deb", "troupe-previous restart zoo.cfg",
+		"dpkg -i /root/troupe_0.14.0_amd64.deb", "troupe restart zoo.cfg",
 		"systemctl stop troupe-backup troupe", "troupe stop zoo.cfg",
 		"localhost:2281 --auth sasl:super \\\n  --tls-ca /etc/troupe/ca.pem --tls-cert /etc/troupe/server.pem", "localhost:2181",
 		"sh copy.sh", "#", "dpkg-deb", "#")

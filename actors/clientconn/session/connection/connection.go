@@ -77,7 +77,6 @@ type Conn struct {
 	readOnly       bool         // the connection was opened in read-only mode, so its session is local
 	isLocalSession bool         // no other server knows the session
 	isKeeperClient bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
-	keeperFlag     bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
 	endReason      *CloseReason // why the connection ends, in the state Ending
 	orphanedClose  *Frame       // the closeSession that outlives the socket: see hangup.go
 
@@ -251,7 +250,6 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	if !c.isLocalSession && !c.readOnly {
 		c.lease.Start(c.timeout, c.lastTouchAt)
 	}
-	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeperOps
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
 	if c.connectRequest.Session != 0 {

@@ -112,15 +112,13 @@ func TestConn_AsksTheTreeAgainBeforeItReportsALocalSessionExpired(t *testing.T) 
 	}
 }
 
-func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
-	for version, want := range map[uint8]schema.RecordFlags{schema.ClusterVersionKeeperOps - 1: 0, schema.ClusterVersionKeeperOps: schema.FlagKeeperClient} {
-		r := resuming(t, ServeAll)
-		r.OnSessionVerified(&responder.ConnectResult{}, nil)
-		r.AttachSession(&responder.Attached{Session: 7, ClusterVersion: version}, nil)
-		r.OnSyncsAnswered(1, nil)
-		r.ask(1, write, Frame{Request: &wire.GetData{Path: wire.FeaturesPath}}, write)
-		if got := r.flags(); got[0] != 0 || got[1] != want {
-			t.Errorf("cluster version %d: the flags are %v, want [0 %v]", version, got, want)
-		}
+func TestConn_FlagsKeeperWritesOnceTheClientHasAskedForFeatures(t *testing.T) {
+	r := resuming(t, ServeAll)
+	r.OnSessionVerified(&responder.ConnectResult{}, nil)
+	r.AttachSession(&responder.Attached{Session: 7}, nil)
+	r.OnSyncsAnswered(1, nil)
+	r.ask(1, write, Frame{Request: &wire.GetData{Path: wire.FeaturesPath}}, write)
+	if got := r.flags(); got[0] != 0 || got[1] != schema.FlagKeeperClient {
+		t.Errorf("the flags are %v, want [0 %v]", got, schema.FlagKeeperClient)
 	}
 }

@@ -27,11 +27,11 @@ func (c *Responder) SetKeeperInfo(k KeeperInfo) {
 	c.notifier.announcedFeatures = c.view.features()
 }
 
-// features returns the ClickHouse Keeper feature flags that this server currently announces. It announces none until
-// all servers can decode Keeper's operations, and none while it follows an Apache ZooKeeper leader.
+// features returns the ClickHouse Keeper feature flags that this server currently announces. It announces none
+// while it follows an Apache ZooKeeper leader.
 func (vw *clientView) features() wire.Features {
 	all := vw.keeper.Features
-	if vw.tree.ClusterVersion() < schema.ClusterVersionKeeperOps || vw.flags&schema.FlagFromZooKeeper != 0 {
+	if vw.flags&schema.FlagFromZooKeeper != 0 {
 		return 0
 	}
 	if vw.flags&schema.FlagExtendedTypes == 0 {

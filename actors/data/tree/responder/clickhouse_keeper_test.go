@@ -37,13 +37,14 @@ func TestKeeper_VirtualZnodesAreReadableButNotListed(t *testing.T) {
 		"11@2 4", "12@2 NoNode", `13@2 "server.1=a:2888;participant;1\nserver.2=[::1]:2888;learner;1\nserver.3=c:2888;participant;1" v0`)
 }
 
-// TestKeeper_FeaturesAppearWithTheClusterVersion: feature flags appear, and fire watches, with the first transaction of
-// a cluster version that supports them. Data that a client had stored at those paths is visible only to operators.
-func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
+// TestKeeper_FeaturesAppearAfterATakeover: feature flags appear, and fire watches, with the first transaction that
+// is not ZooKeeper's. Data that a client had stored at those paths is visible only to operators.
+func TestKeeper_FeaturesAppearAfterATakeover(t *testing.T) {
 	r := newKeeper(t)
 	old := func(q wire.Request) {
 		r.zxid++
-		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.ClusterVersionKeeperOps - 1, Op: q.Op(), Request: q, Flags: schema.FlagExtendedTypes})
+		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.ClusterVersionOfMigratedTxns, Op: q.Op(), Request: q,
+			Flags: schema.FlagExtendedTypes | schema.FlagFromZooKeeper})
 	}
 	r.connect(1, 1)
 	r = &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.ConnID][]string{}}

@@ -130,7 +130,7 @@ func (ct *connTable) resourceUsage(cn *conn) (h ResourceUsage) {
 func (ct *connTable) markAttached(cn *conn, s schema.Session) {
 	cn.state = connAttached
 	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password,
-		IsLocalSession: cn.isLocalSession, ClusterVersion: ct.tree.ClusterVersion()}
+		IsLocalSession: cn.isLocalSession}
 	ct.markHasOutput(cn)
 }
 

@@ -132,9 +132,8 @@ type (
 		Generation     schema.SessionGeneration
 		Timeout        int32
 		Password       []byte
-		IsLocalSession bool  // the session is local: no other server knows it
-		IsSole         bool  // the leader knows that the resumed session has no other connection
-		ClusterVersion uint8 // the active cluster version
+		IsLocalSession bool // the session is local: no other server knows it
+		IsSole         bool // the leader knows that the resumed session has no other connection
 	}
 	// Deliver contains replies and watch events for the client, in order. AnsweredSyncs is the number of
 	// replies among them that answer a Sync or a DryRun. AnsweredWrites is the number of the connection's records that have

@@ -11,7 +11,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/state"
-	"troupe/cluster/health"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire"
 )
@@ -61,18 +60,6 @@ func askSocket(ctx context.Context, cfg *config.Config) (mode state.Role, err er
 		return "", err
 	}
 	return srvr.Stats.Mode, nil
-}
-
-// Health asks the server that runs in cfg's dataDir for the ensemble's health, through the local admin socket.
-func Health(ctx context.Context, cfg *config.Config) (report health.Report, err error) {
-	ctx, cancel := context.WithTimeout(ctx, socketProbeTimeout)
-	defer cancel()
-	admin, err := new(remote.Identity).LocalAdminClient(ctx, cfg)
-	if err != nil {
-		return report, err
-	}
-	defer admin.Close()
-	return admin.Health(ctx)
 }
 
 // getJSON decodes the answer of a public admin command. An unavailable server answers in the same format.

@@ -2,8 +2,6 @@ package ensemblecmd
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -49,55 +47,6 @@ func (u *upgrade) wantClusterVersion(want int) {
 	}
 }
 
-func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
-	t.Parallel()
-	servertest.SkipUnlessLong(t)
-	u := &upgrade{T: t, old: servertest.ReleasedBinary(t, cmdtest.PreviousRelease), new: cmdtest.Binary(t)}
-	u.Ensemble = cmdtest.StartEnsemble(t,
-		servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
-	u.load = cmdtest.StartLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
-	u.awaitProgress()
-	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)
-	for _, s := range u.Servers { // only now, or the previous release would have held the version of its own predecessor
-		config, err := os.ReadFile(cmdtest.ConfigOf(s))
-		if err == nil {
-			err = os.WriteFile(cmdtest.ConfigOf(s), append(config, holdVersion+"\n"...), 0o600)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	u.run(0, u.new, stopped)
-	cmdtest.Ready(t, u.Servers[0])
-	cmdtest.Expect(t, 0, "healthy", "ensemble", "health", cmdtest.ConfigOf(u.Servers[0]), "--wait", cmdtest.Timeout.String())
-	cmdtest.Expect(t, 1, "server 2 runs an earlier release", "ensemble", "finalize", cmdtest.ConfigOf(u.Servers[0]))
-	u.rollAll(u.new)
-	ports, err := servers.ReserveFreePorts(3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmdtest.Expect(t, 0, "server.4", "cli", "--server", u.Addrs(), "reconfig", "-add", fmt.Sprintf("4=127.0.0.1:%d:%d:observer;%d", ports[0], ports[1], ports[2]))
-	cmdtest.Expect(t, 0, "", "cli", "--server", u.Addrs(), "reconfig", "-remove", "4")
-	u.awaitProgress()
-	cmdtest.Expect(t, 0, fmt.Sprintf("cluster version: %d (held", schema.ClusterVersionOfPreviousRelease), "ensemble", "members", "--server", u.Addrs())
-
-	u.rollAll(u.old)
-	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)
-	u.rollAll(u.new)
-	cmdtest.Expect(t, 0, "healthy", "ensemble", "health", cmdtest.ConfigOf(u.Servers[1]), "--wait", cmdtest.Timeout.String())
-	follower := u.Followers(wait.WithTimeout(t, cmdtest.Timeout))[0]
-	cmdtest.Expect(t, 0, "the upgrade is finalized", "ensemble", "finalize", cmdtest.ConfigOf(u.Servers[follower]))
-	u.wantClusterVersion(schema.MaxClusterVersion)
-	u.awaitProgress()
-	cmdtest.StopLoad(t, u.load)
-	u.equal()
-	for _, s := range u.Servers {
-		cmdtest.HasWrites(t, s.Addr, u.load.RequestLogs())
-	}
-	u.downgrade()
-}
-
 func TestUpgrade_WithinAClusterVersionCanAlwaysBeRolledBack(t *testing.T) {
 	t.Parallel()
 	servertest.SkipUnlessLong(t)
@@ -126,33 +75,6 @@ func upgradeAndRollBack(t *testing.T, release string) {
 	for _, s := range u.Servers {
 		cmdtest.HasWrites(t, s.Addr, u.load.RequestLogs())
 	}
-}
-
-// downgrade follows the manual's procedure for returning to the previous release after an upgrade was finalized.
-func (u *upgrade) downgrade() {
-	t := u.T
-	cmdtest.Expect(t, 0, "Created", "cli", "--server", u.Addrs(), "create", "/after-finalize", "kept")
-	cmdtest.AwaitOnAllDisks(t, u.Ensemble, "/after-finalize")
-	before := filepath.Join(t.TempDir(), "export")
-	if err := u.Stop(wait.WithTimeout(t, cmdtest.Timeout)); err != nil {
-		t.Fatal(err)
-	}
-	cmdtest.Expect(t, 0, "znodes", "export", cmdtest.ConfigOf(u.Servers[0]), "--to", before)
-	for _, s := range u.Servers {
-		data := filepath.Join(s.Dir, "data")
-		if err := os.Rename(filepath.Join(data, "troupe"), filepath.Join(s.Dir, "troupe.finalized")); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.CopyFS(filepath.Join(data, "version-2"), os.DirFS(filepath.Join(before, "version-2"))); err != nil {
-			t.Fatal(err)
-		}
-		s.SetBinary(u.old)
-	}
-	cmdtest.RestartEnded(t, u.Ensemble)
-	for _, s := range u.Servers {
-		cmdtest.Expect(t, 0, "kept", "cli", "--server", s.Addr, "get", "/after-finalize")
-	}
-	cmdtest.Expect(t, 0, "Equal", "compare", before, u.Servers[2].Addr)
 }
 
 func TestUpgrade_StandaloneCanBeRolledBackUntilFinalized(t *testing.T) {

@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-func TestCheck_AnnouncesWhatIsRefusedOrHasAnotherEffect(t *testing.T) {
+func TestCheck_AnnouncesWhatIsRefused(t *testing.T) {
 	const remote = "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://agent.invalid/container"
 	for name, test := range map[string]struct {
-		setup           setup
-		options         Options
-		change, refusal string
+		setup   setup
+		options Options
+		refusal string
 	}{
 		"nothing":                           {},
 		"keys":                              {setup: setup{credentials: "[default]\n" + keys("FILE")}},
@@ -29,13 +29,6 @@ func TestCheck_AnnouncesWhatIsRefusedOrHasAnotherEffect(t *testing.T) {
 		"a container with the flag":         {setup: setup{env: []string{remote}}, options: Options{AllowHTTP: true}},
 		"SSO with the store's own URL":      {setup: setup{env: []string{"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3=MOCK"}, config: "[default]\n" + ssoSession("valid")}},
 
-		"a role":              {setup: setup{config: roleFromBase + runScript}, change: "role/backup of the AWS profile \"default\" is now assumed"},
-		"quoted arguments":    {setup: running(`~/script {"a":"mock-secret"}`), change: "no longer passed"},
-		"SSO at the store":    {setup: setup{config: "[default]\n" + ssoSession("valid")}, change: "AWS_ENDPOINT_URL_S3"},
-		"AWS_DEFAULT_PROFILE": {setup: setup{env: []string{"AWS_DEFAULT_PROFILE=p"}, credentials: "[p]\n" + keys("P")}, change: `selects the profile "p"`},
-		"an endpoint among the keys": {setup: setup{env: []string{"AWS_ENDPOINT_URL"}, credentials: "[default]\nendpoint_url = MOCK\n" + keys("FILE")},
-			change: "now selects the store"},
-
 		"a role without a source": {setup: setup{env: []string{withContainer}, config: "[default]\n" + role}, refusal: "role_arn needs source_profile"},
 		"an invalid profile":      {setup: setup{config: "[default]\nec2_metadata_service_endpoint_mode = many\n" + keys("FILE")}, refusal: "is invalid"},
 		"an unclosed quote":       {setup: running(`~/script "a`), refusal: "closing quotation mark"},
@@ -45,14 +38,11 @@ func TestCheck_AnnouncesWhatIsRefusedOrHasAnotherEffect(t *testing.T) {
 			c := mock(t)
 			test.setup.script = "touch ~/ran"
 			c.apply(test.setup)
-			changes, err := Check(os.Getenv, test.options)
+			err := Check(os.Getenv, test.options)
 			if test.refusal != "" {
 				c.wantError(err, test.refusal)
 			} else if err != nil {
 				t.Errorf("got the refusal %v, want none", err)
-			}
-			if got := strings.Join(changes, "\n"); !strings.Contains(got, test.change) || test.change == "" && got != "" || strings.Contains(got, secretKey) {
-				t.Errorf("got the changes %q, want %q", got, test.change)
 			}
 			if _, err := os.Stat(filepath.Join(c.home, "ran")); err == nil || len(c.requests) > 0 {
 				t.Errorf("the process has run: %t; requests: %v; want neither", err == nil, c.requests)

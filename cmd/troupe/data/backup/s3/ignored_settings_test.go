@@ -58,7 +58,7 @@ func TestIgnoredEndpoint_IsRefusedOnlyIfAmazonWouldGetTheRequest(t *testing.T) {
 			c.apply(setup{env: append(test.env, noEndpoint), config: test.config, credentials: "[default]\n" + keys("FILE") + test.credentials})
 			for what, try := range map[string]func(Options) error{
 				"Open":  func(o Options) error { _, err := Open("s3://bucket", o); return err },
-				"Check": func(o Options) error { _, err := Check(os.Getenv, o); return err },
+				"Check": func(o Options) error { return Check(os.Getenv, o) },
 			} {
 				var warnings string
 				err := try(Options{Warn: func(message string) { warnings += message }})

@@ -1,34 +1,25 @@
 package link
 
 import (
-	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
-	"os"
 	"sync/atomic"
 	"time"
 
 	"troupe/actors/ensemble/quorumport"
 )
 
-// transportStream is the sending end of a stream, on either transport.
-type transportStream interface {
-	// SendMsg sends a RemoteMessage without blocking.
-	SendMsg(m any) error
-	// RecvMsg returns the peer's connect response, and after that blocks until the stream ends.
-	RecvMsg(m any) error
-}
-
 // The pause between two attempts to connect grows from minConnectPause to maxConnectPause.
 const minConnectPause, maxConnectPause = 20 * time.Millisecond, 100 * time.Millisecond
 
 // connectUntilOpen opens a stream to the peer, and retries until it succeeds or ctx ends. A value on retry ends a pause.
-func (p *peerConn) connectUntilOpen(ctx context.Context, retry <-chan struct{}) (transportStream, error) {
+func (p *peerConn) connectUntilOpen(ctx context.Context, retry <-chan struct{}) (*tcpOutbound, error) {
 	for pause := minConnectPause; ctx.Err() == nil; pause = min(pause*6/5, maxConnectPause) {
-		if s, err := p.negotiate(ctx); err == nil { // dialFailed has reported an error
+		if s, err := p.connect(ctx); err == nil { // dialFailed has reported an error
 			return s, nil
 		}
 		select {
@@ -41,40 +32,13 @@ func (p *peerConn) connectUntilOpen(ctx context.Context, retry <-chan struct{}) 
 	return nil, errCanceled
 }
 
-var (
-	errOtherProtocol = errors.New("the peer answers in another protocol")
-	errNoAnswer      = errors.New("the peer closed the connection without an answer")
-)
-
-// negotiate makes one attempt to open a stream on the TCP transport, or else on gRPC. The choice is not remembered between
-// attempts, so a peer may be upgraded or rolled back at any time.
-func (p *peerConn) negotiate(ctx context.Context) (transportStream, error) {
+// connect makes one attempt to open a stream.
+func (p *peerConn) connect(ctx context.Context) (*tcpOutbound, error) {
 	firstAddress := p.countDial()
 	if err := p.ruleOutZooKeeper(ctx, firstAddress); err != nil {
 		return nil, err
 	}
-	if p.network.o.grpcOnly {
-		return p.openGRPC(ctx, firstAddress)
-	}
-	direct, err := p.openTCP(ctx, firstAddress)
-	if !errors.Is(err, errOtherProtocol) && !errors.Is(err, errNoAnswer) {
-		return direct, err
-	}
-	grpcCtx, cancelGRPC := context.WithCancel(ctx)
-	fallback, grpcErr := p.openGRPC(grpcCtx, firstAddress)
-	if grpcErr != nil {
-		cancelGRPC()
-		return nil, grpcErr
-	}
-	// No answer may come from a proxy that passes only HTTP/2, but also from one whose server was not up a moment ago.
-	if errors.Is(err, errNoAnswer) {
-		if direct, err := p.openTCP(ctx, firstAddress); err == nil {
-			cancelGRPC()
-			return direct, nil
-		}
-	}
-	context.AfterFunc(ctx, cancelGRPC)
-	return fallback, nil
+	return p.openTCP(ctx, firstAddress)
 }
 
 // openTCP connects to the peer, and exchanges the preface of the TCP transport. The stream ends with ctx.
@@ -95,9 +59,8 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	case err == nil && string(answer) == tcpPreface:
 		return newTCPOutbound(ctx, packets, socket, &p.spare), nil
 	case err == nil:
-		err = errOtherProtocol
-	case !errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() == nil:
-		err = errNoAnswer
+		err = fmt.Errorf("the peer answers in another protocol, so it is no Troupe server, or %w", errOlderRelease)
+		p.dialFailed(err)
 	}
 	packets.cancel()
 	return nil, err
@@ -169,26 +132,17 @@ func (c *outboundConn) Read(b []byte) (int, error) {
 // inboundConn is a connection that the quorum port has accepted for a link.
 type inboundConn struct {
 	*quorumport.Inbound
-	tcp atomic.Pointer[tcpInbound] // the connection's stream if it uses the TCP transport
+	tcp atomic.Pointer[tcpInbound] // the connection's stream
 }
 
-// streamOrigin is the remote address of a stream, which is all that gRPC tells an interceptor about a connection.
-type streamOrigin struct {
-	net.Addr
-	conn *inboundConn
-}
-
-// serveLink passes a connection to the transport that its preface selects.
+// serveLink answers every preface with this server's own, which also tells ruleOutZooKeeper what listens here.
 func (n *Network) serveLink(accepted *quorumport.Inbound) {
-	origin := streamOrigin{accepted.RemoteAddr(), &inboundConn{Inbound: accepted}}
-	preface, _ := readPreface(accepted.Stream) // after an error, gRPC's read fails too, and it closes the connection
+	preface, _ := readPreface(accepted.Stream)
 	accepted.RestartExpiry()
-	if string(preface) == tcpPreface && !n.o.grpcOnly {
-		n.serveTCP(origin)
+	if string(preface) == tcpPreface {
+		n.serveTCP(&inboundConn{Inbound: accepted})
 		return
 	}
-	select {
-	case n.grpcConns <- grpcConn{accepted.Stream, io.MultiReader(bytes.NewReader(preface), accepted.Stream), origin}:
-	case <-accepted.Context().Done():
-	}
+	_, _ = io.WriteString(accepted.Stream, tcpPreface)
+	time.AfterFunc(statusLinger, accepted.Drop)
 }
