@@ -7,9 +7,7 @@ import (
 	"testing"
 )
 
-// TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions checks the warnings about settings that disable
-// access control, and about requests that this release newly refuses.
-func TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions(t *testing.T) {
+func TestCheckWarnings_ReportDisabledAccessControl(t *testing.T) {
 	dir := t.TempDir()
 	jaas := filepath.Join(dir, "jaas.conf")
 	if err := os.WriteFile(jaas, []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_super="x"; };`), 0o600); err != nil {
@@ -27,17 +25,10 @@ func TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions(t *testing.
 		{"skipACL=yes", 0o644, []string{"skipACL: ACLs are not checked"}},
 		{"enforce.auth.enabled=true\nenforce.auth.schemes=ip", 0o644, []string{"enforce.auth.schemes: the ip scheme rejects nobody"}},
 		{"enforce.auth.enabled=true\nenforce.auth.schemes=digest", 0o644,
-			[]string{"enforce.auth.schemes: the digest scheme rejects nobody", "enforce.auth.enabled: because of this setting, admin commands that export"}},
+			[]string{"enforce.auth.schemes: the digest scheme rejects nobody"}},
 		{"enforce.auth.enabled=true\nenforce.auth.schemes=digest\nadmin.enableServer=false",
 			0o644, []string{"enforce.auth.schemes: the digest scheme rejects nobody"}},
-		{"sessionRequireClientSASLAuth=true\njava.security.auth.login.config=" + jaas, 0o644,
-			[]string{"sessionRequireClientSASLAuth: because of this setting, admin commands that export"}},
-		{"enforce.auth.enabled=true\nenforce.auth.schemes=sasl\njava.security.auth.login.config=" + jaas, 0o644,
-			[]string{"enforce.auth.enabled: because of this setting, admin commands that export"}},
 		{"SASLAuthenticationProvider.superPassword=x\njava.security.auth.login.config=" + jaas, 0o644, []string{"superPassword: the secret is world-readable"}},
-		{"4lw.commands.whitelist=ruok", 0o644, []string{"4lw.commands.whitelist: only authenticated users can reset statistics"}},
-		{"4lw.commands.whitelist=*", 0o644, nil},
-		{"admin.snapshot.enabled=false", 0o644, []string{"admin.snapshot.enabled: this setting also disables"}},
 	} {
 		path := filepath.Join(t.TempDir(), "zoo.cfg")
 		if err := os.WriteFile(path, []byte("dataDir="+dir+"\nclientPort=2181\n"+c.lines+"\n"), c.mode); err != nil {

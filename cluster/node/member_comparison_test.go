@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"testing"
 	"time"
@@ -167,7 +166,6 @@ func TestLinkedMembers_LeaderWhoseDiskLacksItsOwnTenureIsNotReported(t *testing.
 		t.Errorf("reports = %+v, want none", reports)
 	}
 }
-
 
 func TestLinkedMembers_DialOnceAMinuteWhileAllIsWell(t *testing.T) {
 	f := newFollower()

@@ -189,7 +189,6 @@ func TestSynchronization_SendsTheHistoryWithASnapshot(t *testing.T) {
 	wantSent[*peermsg.TenureHistory](t, r.out, 3, true)
 }
 
-
 func TestSynchronization_WipedVoterNeedsConfirmationIfTheBootstrapTurnsOutToBeNone(t *testing.T) {
 	r := synchronizingWith(t, Position{AcceptedEpoch: 1}, Position{LostLog: true}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2})
 	uncommitted := history(5, 0)
