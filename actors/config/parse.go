@@ -91,7 +91,6 @@ type entry struct {
 	isJVMFlag  bool   // the entry comes from a JVM flag
 
 	lossy, badEscape bool // the value has a probably unintended backslash escape, or an invalid \u escape
-	encodingIssue    properties.EncodingIssue
 }
 
 // sourceNoun returns "flag" or "line", depending on where the entry comes from, for use in messages.
@@ -114,7 +113,7 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 	}
 	for i, l := range lines {
 		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape,
-			badEscape: l.HasBadEscape, encodingIssue: l.Encoding}
+			badEscape: l.HasBadEscape}
 		if last[e.name] != i {
 			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
 			continue
@@ -129,7 +128,7 @@ func (p *parser) applyEntry(e entry, r rule) {
 	switch {
 	case e.badEscape:
 		p.refuse(e, `a \u needs four hexadecimal digits after it; in a path write / or \\`)
-	case e.encodingIssue == properties.InvalidEncoding && p.hasEffect(e.name):
+	case !properties.IsText(e.key), !properties.IsText(e.value) && p.hasEffect(e.name):
 		p.refuse(e, "the file is not valid UTF-8; save the file as UTF-8")
 	default:
 		r(p, e)

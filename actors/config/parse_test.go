@@ -238,11 +238,25 @@ func TestParse_RefusesAccessControlKeysThatCannotBeEnforced(t *testing.T) {
 func TestParse_RefusesBinaryAndOversizedFiles(t *testing.T) {
 	for _, c := range []struct{ name, data, want string }{
 		{"too long", strings.Repeat("#\n", maxFileSize), "read zoo.cfg: more than 1048576 bytes, which is too long for a configuration"},
-		{"UTF-32", "\xff\xfe\x00\x00t\x00\x00\x00", "read zoo.cfg: the file is UTF-32; save it as UTF-8"},
-		{"UTF-16 behind UTF-8", "tickTime=1\nd\x00", "read zoo.cfg: the file has NUL characters, so a part may be in UTF-16; save the whole file as UTF-8"},
+		{"UTF-32", "\xff\xfe\x00\x00t\x00\x00\x00", "read zoo.cfg: line 1 has a NUL character; save the whole file as UTF-8"},
+		{"UTF-16 behind UTF-8", "tickTime=1\nd\x00", "read zoo.cfg: line 2 has a NUL character; save the whole file as UTF-8"},
 	} {
 		if _, _, err := parseString(c.data); err == nil || err.Error() != c.want {
 			t.Errorf("%s: error = %v, want %q", c.name, err, c.want)
+		}
+	}
+}
+
+func TestParse_RefusesOnlyTheBytesOfAnotherEncodingThatMatter(t *testing.T) {
+	for line, isRefused := range map[string]bool{
+		"dataLogDir=/srv/b\xfcro": true,
+		"tickTime\xa0=3000":       true,
+		"# b\xfcro":               false,
+		"owner=M\xfcller":         false,
+	} {
+		_, _, err := parseString(enough + line + "\n")
+		if (err != nil) != isRefused || isRefused && !(strings.Contains(err.Error(), "zoo.cfg:3") && strings.Contains(err.Error(), "UTF-8")) {
+			t.Errorf("%q: got the error %v, want a refusal of line 3: %t", line, err, isRefused)
 		}
 	}
 }

@@ -97,8 +97,6 @@ func suspiciousPath(e entry) string {
 	switch {
 	case e.lossy:
 		return `a backslash is an escape in this file (write / or \\)`
-	case e.encodingIssue == properties.Latin1:
-		return "the file is not UTF-8, so it is read as ISO 8859-1, as Java does"
 	case trailingComment.MatchString(e.value):
 		return "a comment needs its own line"
 	case strings.ContainsAny(e.value[:1], `"'`):

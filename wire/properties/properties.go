@@ -16,7 +16,6 @@ type Property struct {
 	HasSuspectEscape bool
 	// HasBadEscape says that a \u is not followed by four hexadecimal digits.
 	HasBadEscape bool
-	Encoding     EncodingIssue // encoding problems in its lines; 0 if there are none
 }
 
 // Parse returns the properties in a text, without white space around keys and values.
@@ -25,7 +24,6 @@ func Parse(t Text) []Property {
 	for i := range all {
 		p := &all[i]
 		p.Key, p.Value = TrimSpace(p.Key), TrimSpace(p.Value)
-		p.Encoding = t.encodingIssue(*p)
 	}
 	return all
 }

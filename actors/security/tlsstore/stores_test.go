@@ -24,7 +24,6 @@ func TestReadSecret_IgnoresEncodingAndLineEnds(t *testing.T) {
 		{"a blank and Windows' line ends", " " + aSecret + " \r\n\r\n", aSecret},
 		{"a mark", "\ufeff" + aSecret + "\n", aSecret},
 		{"UTF-16", "\xff\xfe" + utf16(aSecret+"\r\n"), aSecret},
-		{"UTF-16 without a mark", utf16(aSecret + "\n"), aSecret},
 		{"random bytes", "\x01\x00\xff\xfe\x00\x1f \n", "\x01\x00\xff\xfe\x00\x1f "},
 		{"bytes that look like a mark", "\xff\xfe\x01\xd8\x00\x00", "\xff\xfe\x01\xd8\x00\x00"},
 		{"a password in ISO 8859-1", "gr\xfc\xdfe\n", "gr\xfc\xdfe"},

@@ -12,6 +12,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire/client"
+	"troupe/wire/properties"
 )
 
 // javaConfig has the settings from a file for Java clients, which -client-configuration names.
@@ -46,6 +47,9 @@ func readJavaConfig(path string) (c javaConfig, err error) {
 	all, err := config.ReadProperties(path)
 	if err != nil {
 		return c, err
+	}
+	if err := properties.CheckText(all); err != nil {
+		return c, fmt.Errorf("%s: %w", path, err)
 	}
 	var ignored []string
 	for _, p := range all {

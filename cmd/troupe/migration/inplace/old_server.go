@@ -99,7 +99,14 @@ func (o *oldServer) readFile(path string, written map[string]string) ([]properti
 		return nil, fmt.Errorf("%s has changed since it was prepared: undo the preparation, repeat the change, and prepare again", path)
 	}
 	o.files = append(o.files, f)
-	return parseLines(f.original)
+	lines, err := parseLines(f.original)
+	if err == nil {
+		err = properties.CheckText(lines)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return lines, nil
 }
 
 func parseLines(content string) ([]properties.Property, error) {
