@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/clipperhouse/displaywidth"
+	pretty "github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
 )
 
 const (
@@ -137,39 +139,27 @@ func (t table) belongsToPrevious(i int) bool {
 }
 
 func (t table) writeAligned(b *strings.Builder, w wrapping) {
-	rows := make([][][]string, 2+len(t[0].cells)) // by row and column: the lines of a cell
-	var widths []int
-	var alignRight []bool
-	for _, c := range t {
+	rows := make([]pretty.Row, 2+len(t[0].cells))
+	configs := make([]pretty.ColumnConfig, len(t))
+	for n, c := range t {
+		configs[n].Number = n + 1
+		if c.hasOnly(numberCell) {
+			configs[n].Align = text.AlignRight
+		}
 		width := c.width(w)
-		widths = append(widths, width)
-		alignRight = append(alignRight, c.hasOnly(numberCell))
 		for i, cell := range slices.Concat([]string{c.heading, strings.Repeat("─", width)}, c.cells) {
 			lines := wrap(cell, width)
 			if w == wrapCells && isSpread(cell) { // also a short one, so that the medians are aligned
 				lines = wrap(cell, 0)
 			}
-			rows[i] = append(rows[i], lines)
+			rows[i] = append(rows[i], strings.Join(lines, "\n"))
 		}
 	}
-	for _, row := range rows {
-		for n := 0; slices.ContainsFunc(row, func(lines []string) bool { return n < len(lines) }); n++ {
-			texts := make([]string, len(row))
-			for i, lines := range row {
-				if n < len(lines) {
-					texts[i] = lines[n]
-				}
-				texts[i] = pad(texts[i], widths[i], alignRight[i])
-			}
-			b.WriteString(strings.TrimRight(strings.Join(texts, columnGap), " ") + "\n")
-		}
-	}
-}
-
-func pad(text string, width int, alignRight bool) string {
-	spaces := strings.Repeat(" ", max(width-displaywidth.String(text), 0))
-	if alignRight {
-		return spaces + text
-	}
-	return text + spaces
+	out := pretty.NewWriter()
+	out.SetStyle(pretty.Style{Box: pretty.BoxStyle{PaddingRight: columnGap}})
+	out.SetColumnConfigs(configs)
+	out.SuppressTrailingSpaces()
+	out.SetOutputMirror(b)
+	out.AppendRows(rows)
+	out.Render()
 }

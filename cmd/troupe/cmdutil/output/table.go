@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/clipperhouse/displaywidth"
+	"github.com/jedib0t/go-pretty/v6/table"
 )
 
 // Table is rows of cells, the header first.
@@ -55,14 +56,12 @@ func (t Table) FitToWidth(width int, dispensable []string) Table {
 
 // Write appends the table to a buffer.
 func (t Table) Write(b *bytes.Buffer) {
-	columns, _ := t.widths()
-	for _, row := range t {
-		var line strings.Builder
-		for i, cell := range row {
-			line.WriteString(cell + strings.Repeat(" ", columns[i]+columnGap-displaywidth.String(cell)))
-		}
-		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
-	}
+	w := table.NewWriter()
+	w.SetStyle(table.Style{Box: table.BoxStyle{PaddingRight: strings.Repeat(" ", columnGap)}})
+	w.SuppressTrailingSpaces()
+	w.SetOutputMirror(b)
+	w.ImportGrid([][]string(t))
+	w.Render()
 }
 
 // Add appends a row. Each cell is formatted as by fmt.Sprint, and quoted if it is not printable.

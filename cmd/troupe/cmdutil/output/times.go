@@ -2,11 +2,11 @@ package output
 
 import (
 	"fmt"
-	"math"
 	"os"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/xhit/go-str2duration/v2"
 )
 
 // TimeLayout is how commands print the time of a transaction. --time accepts it.
@@ -61,20 +61,7 @@ const timeFormatsHelp = "2026-03-01 14:30:05 in this machine's time zone, 2026-0
 
 // ParseDuration is time.ParseDuration for positive values, and also accepts days (d) and weeks (w).
 func ParseDuration(s string) (time.Duration, error) {
-	number, unit := strings.TrimRight(s, "dw"), time.Duration(0)
-	switch s[len(number):] {
-	case "d":
-		unit = 24 * time.Hour
-	case "w":
-		unit = 7 * 24 * time.Hour
-	}
-	n, err := strconv.ParseUint(number, 10, 32)
-	d := time.Duration(n) * unit
-	if unit == 0 {
-		d, err = time.ParseDuration(s)
-	} else if time.Duration(n) > math.MaxInt64/unit {
-		err = strconv.ErrRange
-	}
+	d, err := str2duration.ParseDuration(s)
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("%q is not a duration: want a value such as 30d, 2w or 12h", s)
 	}

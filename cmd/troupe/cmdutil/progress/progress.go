@@ -2,30 +2,27 @@
 package progress
 
 import (
-	"fmt"
+	"cmp"
 	"io"
 	"os"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/schollz/progressbar/v3"
 	"golang.org/x/term"
 )
 
-// interval is the time between two updates, and before the first: a short command shows nothing.
+// interval is the time between two updates.
 const interval = 250 * time.Millisecond
 
-// UnitBytes is the unit for stages that count bytes. Their progress is shown in MiB.
+// UnitBytes is the unit for stages that count bytes.
 const UnitBytes = "bytes"
 
 // Meter counts the work of one stage at a time. A nil Meter shows nothing. Its methods may be called from any goroutine.
+// It ignores the errors of the terminal, which must not fail the work.
 type Meter struct {
 	out io.Writer
-
-	mu          sync.Mutex
-	timer       *time.Timer // nil between stages
-	stage, unit string
-	done, total int64
-	shown       bool
+	bar atomic.Pointer[progressbar.ProgressBar] // nil between stages
 }
 
 // New returns a Meter that writes to w, or nil if w is not a terminal.
@@ -36,17 +33,28 @@ func New(w io.Writer) *Meter {
 	return &Meter{out: w}
 }
 
-// Start begins a stage. total is 0 if it is not known.
+// Start begins a stage. total is 0 if it is not known, and unit is empty if the stage counts nothing.
 func (m *Meter) Start(stage string, total int64, unit string) {
 	if m == nil {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.stage, m.done, m.total, m.unit = stage, 0, total, unit
-	if m.timer == nil {
-		m.timer = time.AfterFunc(interval, m.draw)
+	m.Stop()
+	options := []progressbar.Option{
+		progressbar.OptionSetWriter(m.out),
+		progressbar.OptionSetDescription(stage),
+		progressbar.OptionSetWidth(10), // so that the line fits in 80 columns
+		progressbar.OptionSetPredictTime(false),
+		progressbar.OptionSetElapsedTime(false),
+		progressbar.OptionShowBytes(unit == UnitBytes),
+		progressbar.OptionUseIECUnits(true),
+		progressbar.OptionThrottle(interval),
+		progressbar.OptionSetRenderBlankState(true),
+		progressbar.OptionClearOnFinish(),
 	}
+	if unit != "" {
+		options = append(options, progressbar.OptionShowCount())
+	}
+	m.bar.Store(progressbar.NewOptions64(cmp.Or(total, -1), options...))
 }
 
 // Add counts work of the current stage.
@@ -54,9 +62,9 @@ func (m *Meter) Add(n int) {
 	if m == nil {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.done += int64(n)
+	if bar := m.bar.Load(); bar != nil {
+		_ = bar.Add(n)
+	}
 }
 
 // Write counts bytes, for io.TeeReader.
@@ -70,36 +78,7 @@ func (m *Meter) Stop() {
 	if m == nil {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.timer != nil {
-		m.timer.Stop()
+	if bar := m.bar.Swap(nil); bar != nil {
+		_ = bar.Finish()
 	}
-	if m.shown {
-		fmt.Fprint(m.out, eraseLine)
-	}
-	m.timer, m.shown = nil, false
-}
-
-const eraseLine = "\r\x1b[K"
-
-func (m *Meter) draw() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.timer == nil {
-		return
-	}
-	line := m.stage
-	switch {
-	case m.unit == UnitBytes:
-		line += fmt.Sprintf(": %.1f MiB", float64(m.done)/(1<<20))
-	case m.unit != "":
-		line += fmt.Sprintf(": %d %s", m.done, m.unit)
-	}
-	if m.total > 0 {
-		line += fmt.Sprintf(" (%d%%)", min(100, 100*m.done/m.total))
-	}
-	fmt.Fprint(m.out, eraseLine+line)
-	m.shown = true
-	m.timer.Reset(interval)
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
@@ -213,13 +214,4 @@ func clientNotes(u admission.ClientUsage) string {
 	return strings.Join(notes, ", ")
 }
 
-func binarySize(bytes float64) string {
-	units := []string{"B", "KiB", "MiB", "GiB"}
-	for ; bytes >= 1024 && len(units) > 1; bytes /= 1024 {
-		units = units[1:]
-	}
-	if bytes >= 100 || units[0] == "B" {
-		return fmt.Sprintf("%.0f %s", bytes, units[0])
-	}
-	return fmt.Sprintf("%.1f %s", bytes, units[0])
-}
+func binarySize(bytes float64) string { return humanize.IBytes(uint64(max(bytes, 0))) }
