@@ -3,9 +3,11 @@
 package s3test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -15,8 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/servers"
@@ -38,7 +41,7 @@ var installed = sync.OnceValues(func() (string, error) { return servertest.Insta
 // Server is a running S3 server.
 type Server struct {
 	URL    string
-	Client *minio.Client
+	client *s3.Client
 }
 
 // Start starts an S3 server that is stopped when the test ends. It is meant for tests that run only with TROUPE_LONG.
@@ -83,12 +86,9 @@ func Start(t testing.TB) *Server {
 		}
 	})
 	s := &Server{URL: fmt.Sprintf("http://127.0.0.1:%d", ports[0])}
-	s.Client, err = minio.New(strings.TrimPrefix(s.URL, "http://"), &minio.Options{Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""),
-		Region: "us-east-1", MaxRetries: 1, Transport: &http.Transport{}})
-	if err == nil {
-		err = s.await(t.Context(), child.Exited())
-	}
-	if err != nil {
+	s.client = s3.New(s3.Options{BaseEndpoint: &s.URL, UsePathStyle: true, Region: "us-east-1", Retryer: aws.NopRetryer{},
+		Credentials: credentials.NewStaticCredentialsProvider(AccessKey, SecretKey, ""), HTTPClient: &http.Client{Transport: &http.Transport{}}})
+	if err := s.await(t.Context(), child.Exited()); err != nil {
 		text, _ := os.ReadFile(log.Name())
 		t.Fatalf("SeaweedFS does not serve: %v\n%s", err, text[max(0, len(text)-4000):])
 	}
@@ -100,9 +100,9 @@ func (s *Server) await(ctx context.Context, exited <-chan struct{}) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	for {
-		err := s.Client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{})
-		if err == nil || strings.HasPrefix(minio.ToErrorResponse(err).Code, "BucketAlready") {
-			if _, err = s.Client.PutObject(ctx, Bucket, "ready", strings.NewReader("ready"), 5, minio.PutObjectOptions{}); err == nil {
+		_, err := s.client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: new(Bucket)})
+		if err == nil || strings.Contains(err.Error(), "BucketAlready") {
+			if err = s.put(ctx, "ready", []byte("ready")); err == nil {
 				return nil
 			}
 		}
@@ -116,8 +116,54 @@ func (s *Server) await(ctx context.Context, exited <-chan struct{}) error {
 	}
 }
 
-// Env returns the environment variables of a client that reaches the server at a URL, which may be that of a proxy.
+func (s *Server) put(ctx context.Context, key string, content []byte) error {
+	_, err := s.client.PutObject(ctx, &s3.PutObjectInput{Bucket: new(Bucket), Key: &key, Body: bytes.NewReader(content)})
+	return err
+}
+
+// Put writes an object.
+func (s *Server) Put(t testing.TB, key string, content []byte) {
+	t.Helper()
+	if err := s.put(t.Context(), key, content); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Get reads an object.
+func (s *Server) Get(t testing.TB, key string) []byte {
+	t.Helper()
+	o, err := s.client.GetObject(t.Context(), &s3.GetObjectInput{Bucket: new(Bucket), Key: &key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer o.Body.Close()
+	content, err := io.ReadAll(o.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+// Sizes returns the sizes of the objects below a prefix, by key.
+func (s *Server) Sizes(t testing.TB, prefix string) map[string]int64 {
+	t.Helper()
+	sizes := map[string]int64{}
+	for pages := s3.NewListObjectsV2Paginator(s.client, &s3.ListObjectsV2Input{Bucket: new(Bucket), Prefix: &prefix}); pages.HasMorePages(); {
+		page, err := pages.NextPage(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, o := range page.Contents {
+			sizes[*o.Key] = *o.Size
+		}
+	}
+	return sizes
+}
+
+// Env returns the environment variables of a client that reaches the server at a URL, which may be that of a proxy. They
+// keep the user's own AWS settings out.
 func Env(url string) []string {
 	return []string{"AWS_ENDPOINT_URL=" + url, "AWS_ENDPOINT_URL_S3=" + url, "AWS_ACCESS_KEY_ID=" + AccessKey,
-		"AWS_SECRET_ACCESS_KEY=" + SecretKey, "AWS_SESSION_TOKEN=", "AWS_REGION=us-east-1"}
+		"AWS_SECRET_ACCESS_KEY=" + SecretKey, "AWS_SESSION_TOKEN=", "AWS_REGION=us-east-1", "AWS_PROFILE=",
+		"AWS_CONFIG_FILE=" + os.DevNull, "AWS_SHARED_CREDENTIALS_FILE=" + os.DevNull, "AWS_EC2_METADATA_DISABLED=true"}
 }

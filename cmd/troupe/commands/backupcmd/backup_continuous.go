@@ -51,8 +51,8 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 		}()
 	}
 	f.options.Interval = every
-	f.store.Warn = func(message string) {
-		log.Warn().Str("code", "backup_s3_warning").Str("reason", message).Msg("the backup's AWS settings or credentials need attention; backups continue")
+	f.store.OnConnect = func(endpoint, identity string) {
+		log.Info().Str("code", "backup_s3_identity").Str("endpoint", endpoint).Str("identity", identity).Msg("the backup uses this S3 endpoint and identity")
 	}
 	open := func() (*backup.Store, error) { return f.store.Open(ctx, f.options.Destination, io.Discard) }
 	c.Run(ctx, f.options.Destination, open, func(ctx context.Context, store *backup.Store) (*backup.Result, error) {

@@ -1,15 +1,11 @@
 package backupcmd
 
 import (
-	"bytes"
 	"encoding/json"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/minio/minio-go/v7"
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/s3test"
@@ -51,16 +47,7 @@ func killedUploadIsRemovedAfterItsLease(t *testing.T, store *s3test.Server, conf
 
 func manifestInBucket(t *testing.T, store *s3test.Server, prefix string) (m backup.Manifest) {
 	t.Helper()
-	o, err := store.Client.GetObject(t.Context(), s3test.Bucket, prefix+"/manifest.json", minio.GetObjectOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer o.Close()
-	text, err := io.ReadAll(o)
-	if err == nil {
-		err = json.Unmarshal(text, &m)
-	}
-	if err != nil {
+	if err := json.Unmarshal(store.Get(t, prefix+"/manifest.json"), &m); err != nil {
 		t.Fatal(err)
 	}
 	return m
@@ -73,13 +60,10 @@ func endLeases(t *testing.T, store *s3test.Server, prefix string, m backup.Manif
 		m.Reservations[i].Until = m.Reservations[i].Since
 	}
 	text, err := json.Marshal(m)
-	if err == nil {
-		_, err = store.Client.PutObject(t.Context(), s3test.Bucket, prefix+"/manifest.json", bytes.NewReader(text), int64(len(text)),
-			minio.PutObjectOptions{})
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	store.Put(t, prefix+"/manifest.json", text)
 }
 
 // unlistedObjects returns the objects below a prefix that do not belong to the backup. The test fails if one that
@@ -93,11 +77,8 @@ func unlistedObjects(t *testing.T, store *s3test.Server, prefix string, m backup
 	for _, l := range m.Logs {
 		belongs[l.File] = true
 	}
-	for o := range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: prefix + "/", Recursive: true}) {
-		if o.Err != nil {
-			t.Fatal(o.Err)
-		}
-		name := strings.TrimPrefix(o.Key, prefix+"/")
+	for key := range store.Sizes(t, prefix+"/") {
+		name := strings.TrimPrefix(key, prefix+"/")
 		if !belongs[name] {
 			names = append(names, name)
 		}

@@ -42,7 +42,7 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 	logIn := func() error {
 		return os.WriteFile(login, []byte(`{"Version":1,"AccessKeyId":"PROCESS","SecretAccessKey":"of the process"}`), 0o600)
 	}
-	profiles := fmt.Sprintf("[default]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = base\nservices = gone\n"+
+	profiles := fmt.Sprintf("[default]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = base\n"+
 		"[profile base]\ncredential_process = \"/bin/cat\" %q\n", login)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err := errors.Join(err, logIn(), os.WriteFile(config, []byte(profiles), 0o600)); err != nil {
@@ -51,7 +51,8 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 	defer log.Close()
 	troupe := func(args ...string) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), cmdtest.Binary(t), args...)
-		cmd.Env = []string{"HOME=" + dir, "AWS_CONFIG_FILE=" + config, "AWS_ENDPOINT_URL_S3=" + store.URL, "AWS_ENDPOINT_URL_STS=" + sts.URL}
+		cmd.Env = []string{"HOME=" + dir, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true",
+			"AWS_CONFIG_FILE=" + config, "AWS_ENDPOINT_URL_S3=" + store.URL, "AWS_ENDPOINT_URL_STS=" + sts.URL}
 		return cmd
 	}
 	awaitLogged := func(text string) {
@@ -75,7 +76,7 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = backups.Kill() }) // the process may have exited already
-	awaitLogged("[services gone]")           // only a warning, since the variables have the endpoints
+	awaitLogged("role/backup")               // the identity in use
 	awaitLogged("backup published")
 	if err := os.Remove(login); err != nil {
 		t.Fatal(err)

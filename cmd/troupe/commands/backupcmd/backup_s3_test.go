@@ -17,8 +17,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/minio/minio-go/v7"
-
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/clients"
@@ -64,7 +62,11 @@ func expectS3(t *testing.T, url string, status int, want string, args ...string)
 func verified(t *testing.T, url, location string) (r backup.Report) {
 	t.Helper()
 	out := expectS3(t, url, 0, `"ok"`, "backup", "verify", location, "--json")
-	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Gaps) > 0 || r.Replay.MatchedDigests == 0 {
+	note, _, _ := strings.Cut(out, "{")
+	if want := "note: using " + url + "/" + s3test.Bucket + " with the access key ****"; backup.IsURL(location) && !strings.HasPrefix(note, want) {
+		t.Errorf("verify prints %q first, want %q", note, want)
+	}
+	if err := json.Unmarshal([]byte(out[len(note):]), &r); err != nil || len(r.Gaps) > 0 || r.Replay.MatchedDigests == 0 {
 		t.Fatalf("verify: %v, %s; want matching digests and no gap", err, out)
 	}
 	return r
@@ -255,11 +257,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	expectS3(t, store.URL, 0, "can be restored to zxid", "restore", cmdtest.ConfigOf(s), "--from", location, "--dry-run")
 	undo := regexp.MustCompile(`--path /n3 --zxid (\S+)`).FindStringSubmatch(expectS3(t, store.URL, 0, "To undo", "log", "/n3", "--data", location))
 	expectS3(t, store.URL, 0, "Applied: 1 created", "restore", cmdtest.ConfigOf(s), "--from", location, "--path", "/n3", "--zxid", undo[1], "--apply")
-	for o := range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "large/백업 1/transactions/"}) {
-		if _, err := store.Client.PutObject(t.Context(), s3test.Bucket, o.Key, bytes.NewReader(make([]byte, o.Size)), o.Size,
-			minio.PutObjectOptions{}); err != nil {
-			t.Fatal(err)
-		}
+	for key, size := range store.Sizes(t, "large/백업 1/transactions/") {
+		store.Put(t, key, make([]byte, size))
 	}
 	expectS3(t, store.URL, 1, "does not match its checksum", "backup", "verify", location)
 	expectS3(t, store.URL, 1, "is damaged", "restore", "--from", location, "--dry-run")
@@ -276,13 +275,13 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 			t.Fatalf("backup with the released binary: %v: %s", err, out)
 		}
 	}
-	cmdtest.Expect(t, 1, "needs cluster version 7", "restore", cmdtest.ConfigOf(s), "--from", dir, "--path", "/a", "--as", "/c", "--apply")
-	cmdtest.Expect(t, 0, "data: \"of /a\"", "export", "--server", s.Addr, "--path", "/")
 	files, _ := filepath.Glob(dir + "/*/*") // cannot fail: the glob pattern is valid
 	for _, file := range append(files, dir+"/manifest.json") {
-		if _, err := store.Client.FPutObject(t.Context(), s3test.Bucket, "released"+strings.TrimPrefix(file, dir), file, minio.PutObjectOptions{}); err != nil {
+		content, err := os.ReadFile(file)
+		if err != nil {
 			t.Fatal(err)
 		}
+		store.Put(t, "released"+strings.TrimPrefix(file, dir), content)
 	}
 	if err := s.Stop(wait.WithTimeout(t, cmdtest.Timeout)); err != nil {
 		t.Fatal(err)

@@ -27,17 +27,17 @@ func (f *Store) Bind(cmd *cobra.Command) {
 }
 
 func (f *Store) BindS3(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL or $AWS_CONTAINER_CREDENTIALS_FULL_URI")
+	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
 	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false,
 		"take credentials from EC2's instance metadata service if the environment has none")
 }
 
 // Open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.
-// Its warnings go there too, unless Warn is set.
+// The S3 endpoint and identity in use go there too, unless OnConnect is set.
 func (f *Store) Open(ctx context.Context, location string, errs io.Writer) (*backup.Store, error) {
 	o := f.Options
-	if o.Warn == nil {
-		o.Warn = func(message string) { output.Warnf(errs, "%s", message) }
+	if o.OnConnect == nil {
+		o.OnConnect = func(endpoint, identity string) { output.Notef(errs, "using %s with %s", endpoint, identity) }
 	}
 	store, err := backup.Open(ctx, location, o)
 	if err != nil {

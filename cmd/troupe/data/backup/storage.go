@@ -108,7 +108,7 @@ func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 		}
 		return &Store{storage: dirStorage(location)}, nil
 	}
-	b, err := s3.Open(location, o)
+	b, err := s3.Open(ctx, location, o)
 	if err != nil {
 		return nil, err
 	}

@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
 // WriteSpacing is the time to leave between two writes of one object. Cloudflare R2 and Google Cloud Storage allow one
@@ -22,20 +21,12 @@ func (b *Bucket) awaitWriteSpacing(ctx context.Context) {
 	}
 }
 
-// isContended reports whether a store has refused a request because of concurrent or too frequent writes of the object.
-func isContended(err error) bool {
-	response, _ := errors.AsType[minio.ErrorResponse](err)
-	return response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusTooManyRequests
-}
-
 // CompareAndSwap replaces an object if its ETag equals etag or, if etag is "", creates it if it does not exist. It
 // returns the new ETag. After any error, even ErrPreconditionFailed, the write may have succeeded, because a request whose
 // response was lost is retried.
 func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error) {
 	if etag == "" {
-		var o minio.PutObjectOptions
-		o.SetMatchETagExcept("*")
-		return b.putOnce(ctx, name, content, o)
+		return b.putOnce(ctx, name, content, s3.PutObjectInput{IfNoneMatch: new("*")})
 	}
 	// The standard quotes an ETag, but some stores compare If-Match with the bare one. Such a store shows by refusing a
 	// write although the object still has that ETag.
@@ -64,28 +55,10 @@ func (b *Bucket) hasETag(ctx context.Context, name, etag string) bool {
 }
 
 func (b *Bucket) putIfMatch(ctx context.Context, name string, content []byte, etag string, bare bool) (string, error) {
-	var o minio.PutObjectOptions
-	if bare {
-		ctx = context.WithValue(ctx, bareETagKey{}, etag)
-	} else {
-		o.SetMatchETag(etag)
+	if !bare {
+		etag = `"` + etag + `"`
 	}
-	return b.putOnce(ctx, name, content, o)
-}
-
-// bareETagKey is the context key of an unquoted If-Match value, for which the MinIO client has no option.
-type bareETagKey struct{}
-
-// bareETagTransport adds that value to a request. A signature need not cover the header.
-type bareETagTransport struct{ http.RoundTripper }
-
-// RoundTrip implements http.RoundTripper.
-func (t bareETagTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if etag, ok := r.Context().Value(bareETagKey{}).(string); ok && r.Method == http.MethodPut {
-		r = r.Clone(r.Context())
-		r.Header.Set("If-Match", etag)
-	}
-	return t.RoundTripper.RoundTrip(r)
+	return b.putOnce(ctx, name, content, s3.PutObjectInput{IfMatch: &etag})
 }
 
 // CheckConditionalWrites returns an error unless the store enforces the conditions of CompareAndSwap. It leaves a small

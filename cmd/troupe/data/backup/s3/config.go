@@ -1,6 +1,5 @@
-// Package s3 is the client of an S3-compatible object store that backups use. It is configured by the AWS_* environment
-// variables and by a profile in ~/.aws. AWS's SDK reads the profile and obtains the credentials, and the MinIO client
-// sends the requests.
+// Package s3 is the client of an S3-compatible object store that backups use. AWS's SDK reads the AWS_* environment
+// variables and the profile, resolves the endpoint, obtains the credentials and sends the requests.
 //
 // A missing object is fs.ErrNotExist. Every failure of the store is an *fs.PathError whose text has no credentials.
 package s3
@@ -8,49 +7,48 @@ package s3
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/url"
 	"os"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/s3utils"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go/logging"
+	"golang.org/x/term"
 )
-
-const scheme = "s3://"
 
 const (
-	dialTimeout = 10 * time.Second
-	// stallTimeout ends a request during which no byte has moved for this long. The request is then retried.
-	stallTimeout = 20 * time.Second
-	// maxAttempts is the maximum number of attempts per request.
-	maxAttempts = 5
+	scheme = "s3://"
+	// defaultRegion applies if neither the settings nor the store name a region.
+	defaultRegion = "us-east-1"
+	// renewalMargin keeps credentials from expiring between a request's signature and its arrival.
+	renewalMargin = time.Minute
 )
 
-// Options enable S3 client features that are off by default for security, and say where warnings go.
+// Options enable S3 client features that are off by default for security.
 type Options struct {
-	AllowHTTP             bool // allow a remote endpoint, of the store or of container credentials, without TLS
+	AllowHTTP             bool // allow a remote endpoint without TLS
 	AllowInstanceMetadata bool // allow credentials from EC2's instance metadata service
-	// Warn, if set, is told of the problems that fail no request.
-	Warn func(message string)
-}
-
-func (o Options) warnf(format string, args ...any) {
-	if o.Warn != nil {
-		o.Warn(fmt.Sprintf(format, args...))
-	}
+	// OnConnect, if set, is called before the first request for an object, and again if the endpoint or the identity changes.
+	OnConnect func(endpoint, identity string)
 }
 
 // IsURL reports whether a location starts with s3://.
 func IsURL(location string) bool { return strings.HasPrefix(strings.ToLower(location), scheme) }
+
+var bucketName = regexp.MustCompile(`^[[:alnum:]][\w.-]{1,61}[[:alnum:]]$`)
 
 // ParseURL splits s3://bucket/prefix. A prefix that is not empty ends with a slash.
 func ParseURL(location string) (bucket, prefix string, err error) {
@@ -59,150 +57,119 @@ func ParseURL(location string) (bucket, prefix string, err error) {
 		return "", "", errors.New("invalid S3 URL: want s3://BUCKET/PREFIX; " +
 			"set the endpoint and the credentials in the AWS_* environment variables, not in the URL")
 	}
-	if err := s3utils.CheckValidBucketName(bucket); err != nil {
-		return "", "", fmt.Errorf("%s: %w", location, err)
+	if !bucketName.MatchString(bucket) {
+		return "", "", fmt.Errorf("%s: invalid bucket name: want 3 to 63 letters, digits, dots and hyphens", location)
 	}
 	return bucket, strings.TrimPrefix(strings.Trim(path.Clean("/"+prefix), "/")+"/", "/"), nil
 }
 
-// Open returns a client for the objects below s3://bucket/prefix. It sends no request.
-func Open(location string, o Options) (*Bucket, error) {
+// Open returns a client for the objects below s3://bucket/prefix. It checks the AWS settings, but obtains no credentials
+// and sends no request to the store.
+func Open(ctx context.Context, location string, o Options) (*Bucket, error) {
 	name, prefix, err := ParseURL(location)
 	if err != nil {
 		return nil, err
 	}
-	p, err := loadProfile(os.Getenv)
+	cfg, _, err := loadConfig(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.checkIgnoredSettings(o); err != nil {
+	if _, err := endpointOf(ctx, newClient(cfg), name, o); err != nil {
 		return nil, err
 	}
-	endpoint, region, err := endpointOf(o, p)
-	if err != nil {
-		return nil, err
-	}
-	bundle, err := readCABundle(cmp.Or(firstEnv("AWS_CA_BUNDLE"), p.CustomCABundle))
-	if err != nil {
-		return nil, err
-	}
-	provider, err := newProvider(o, p, bundle)
-	if err != nil {
-		return nil, err
-	}
-	b := &Bucket{
-		name:         name,
-		prefix:       prefix,
-		hasRegion:    region != "",
-		provider:     provider,
-		credentials:  credentials.New(provider),
-		writeSpacing: WriteSpacing,
-	}
-	b.core, err = minio.NewCore(endpoint.Host, &minio.Options{Creds: b.credentials, Secure: endpoint.Scheme == "https", Region: region,
-		Transport: bareETagTransport{newTransport(bundle)}, MaxRetries: maxAttempts})
-	if err != nil {
-		return nil, fmt.Errorf("cannot create a client for the S3 endpoint: %w", err)
-	}
-	// The client would otherwise replace any endpoint of Amazon's with the dual-stack one, which VPC endpoints do not serve.
-	if given, _ := p.givenEndpoint("s3"); given != "" {
-		b.core.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
-	} else if p.disablesDualStack() {
-		b.core.SetS3EnableDualstack(false)
-	}
-	return b, nil
+	return &Bucket{name: name, prefix: prefix, options: o, writeSpacing: WriteSpacing}, nil
 }
 
-// Environment looks up a variable, as os.Getenv does.
-type Environment func(name string) string
+// loadConfig returns the SDK's configuration. hasRegion is false if its region is only the default.
+func loadConfig(ctx context.Context, o Options) (cfg aws.Config, hasRegion bool, err error) {
+	options := []func(*config.LoadOptions) error{
+		config.WithLogger(logging.Nop{}),
+		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(stallTimeout)),
+		config.WithDefaultsMode(aws.DefaultsModeLegacy), // the mode "auto" asks the instance metadata service
+		config.WithCredentialsCacheOptions(func(c *aws.CredentialsCacheOptions) { c.ExpiryWindow = renewalMargin }),
+		config.WithAssumeRoleCredentialOptions(func(r *stscreds.AssumeRoleOptions) { r.TokenProvider = askForMFACode }),
+	}
+	if !o.AllowInstanceMetadata {
+		options = append(options, config.WithEC2IMDSClientEnableState(imds.ClientDisabled))
+	}
+	cfg, err = config.LoadDefaultConfig(ctx, options...)
+	if hasRegion = cfg.Region != ""; err == nil {
+		cfg, err = config.LoadDefaultConfig(ctx, append(options, config.WithDefaultRegion(defaultRegion), withSTSAt(cfg.BaseEndpoint))...)
+	}
+	if err != nil {
+		// The error is not wrapped, because a missing file must not pass for a missing object.
+		return cfg, false, fmt.Errorf("cannot load the AWS settings: %v", err)
+	}
+	sources, ok := cfg.Credentials.(aws.CredentialProviderSource)
+	if ok && slices.Contains(sources.ProviderSources(), aws.CredentialSourceIMDS) && !o.AllowInstanceMetadata {
+		return cfg, false, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
+			"AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
+	}
+	return cfg, hasRegion, nil
+}
 
-func firstEnv(names ...string) string { return Environment(os.Getenv).first(names...) }
-
-func (e Environment) first(names ...string) string {
-	for _, name := range names {
-		if value := strings.TrimSpace(e(name)); value != "" {
-			return value
+// withSTSAt applies AWS_ENDPOINT_URL to STS. The SDK sets up its STS client before it reads that setting, so Amazon would
+// get a token that is meant for the store's own STS.
+func withSTSAt(endpoint *string) config.LoadOptionsFunc {
+	redirect := func(c *sts.Client) *sts.Client {
+		return sts.New(c.Options(), func(o *sts.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, endpoint) })
+	}
+	return func(o *config.LoadOptions) error {
+		if endpoint == nil || amazonS3.MatchString(*endpoint) {
+			return nil
 		}
-	}
-	return ""
-}
-
-func endpointOf(o Options, p profile) (endpoint *url.URL, region string, err error) {
-	// A region in the credentials file is only a last resort. It may be meant for other buckets, and unlike the AWS CLI,
-	// the MinIO client does not follow a redirect from the region that it is given.
-	region = p.withStoreOfConfigFile().region()
-	given, setting := p.givenEndpoint("s3")
-	if given == "" {
-		host := "s3.amazonaws.com" // the library finds the bucket's regional endpoint
-		if strings.HasPrefix(cmp.Or(region, p.region()), "cn-") {
-			region = cmp.Or(region, p.region())
-			host = "s3." + region + ".amazonaws.com.cn"
+		// The SDK calls these two once without a client, to validate the options.
+		o.AssumeRoleCredentialOptions = func(r *stscreds.AssumeRoleOptions) {
+			r.TokenProvider = askForMFACode
+			if client, ok := r.Client.(*sts.Client); ok {
+				r.Client = redirect(client)
+			}
 		}
-		return &url.URL{Scheme: "https", Host: host}, region, nil
-	}
-	u, err := url.Parse(given)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, "", fmt.Errorf("invalid %s: want https://HOST or https://HOST:PORT, without a user or a path", setting)
-	}
-	if local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback(); u.Scheme == "http" && !local && !o.AllowHTTP {
-		return nil, "", fmt.Errorf("%s is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", setting, u)
-	}
-	if s3utils.IsAmazonEndpoint(*u) { // the library finds the region in the host name, or asks for the bucket's location
-		return u, region, nil
-	}
-	return u, cmp.Or(region, p.region(), "us-east-1"), nil
-}
-
-// caBundle holds CA certificates in PEM format. If it is nil, the system's certificates apply.
-type caBundle []byte
-
-func readCABundle(path string) (caBundle, error) {
-	if path == "" {
-		return nil, nil
-	}
-	pem, err := os.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
-	}
-	if !x509.NewCertPool().AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("AWS_CA_BUNDLE: %s has no certificate in PEM format", path)
-	}
-	return pem, nil
-}
-
-func (b caBundle) roots() *x509.CertPool {
-	if b == nil {
+		o.WebIdentityRoleCredentialOptions = func(r *stscreds.WebIdentityRoleOptions) {
+			if client, ok := r.Client.(*sts.Client); ok {
+				r.Client = redirect(client)
+			}
+		}
 		return nil
 	}
-	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(b)
-	return pool
 }
 
-func newTransport(bundle caBundle) *http.Transport {
-	return &http.Transport{
-		Proxy:              http.ProxyFromEnvironment,
-		TLSClientConfig:    &tls.Config{RootCAs: bundle.roots()},
-		DisableCompression: true,
-		IdleConnTimeout:    stallTimeout / 2,
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
-			if err != nil {
-				return nil, err
-			}
-			return stallConn{c}, nil
-		},
+// amazonS3 matches the endpoints of Amazon S3, which do not serve STS.
+var amazonS3 = regexp.MustCompile(`[/.]s3[\w.-]*\.amazonaws\.`)
+
+// askForMFACode prompts on standard error, because standard output may be JSON.
+func askForMFACode() (code string, err error) {
+	if !term.IsTerminal(int(os.Stdin.Fd())) {
+		return "", errors.New("mfa_serial needs a code, but standard input is not a terminal: use a role without MFA, or credential_process")
 	}
+	fmt.Fprint(os.Stderr, "MFA code for AWS: ")
+	_, err = fmt.Fscanln(os.Stdin, &code)
+	return code, err
 }
 
-// stallConn fails when no byte has moved in either direction for stallTimeout.
-type stallConn struct{ net.Conn }
-
-func (c stallConn) Read(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(stallTimeout)) // fails only on a closed connection, as Read does
-	return c.Conn.Read(b)
-}
-
-func (c stallConn) Write(b []byte) (int, error) {
-	_ = c.SetDeadline(time.Now().Add(stallTimeout))
-	return c.Conn.Write(b)
+// endpointOf returns the URL at which a client reaches a bucket, or an error if that URL is unsafe.
+func endpointOf(ctx context.Context, client *s3.Client, bucket string, o Options) (string, error) {
+	c := client.Options()
+	if c.BaseEndpoint != nil {
+		u, err := url.Parse(*c.BaseEndpoint)
+		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil { // not quoted, since it may contain a secret
+			return "", errors.New("invalid S3 endpoint in AWS_ENDPOINT_URL or the profile: want https://HOST or https://HOST:PORT, without a user")
+		}
+		isLocal := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
+		if u.Scheme == "http" && !isLocal && !o.AllowHTTP {
+			return "", fmt.Errorf("the S3 endpoint is %s, so the data of all znodes would travel unencrypted: use https, or pass --s3-allow-http", u)
+		}
+	}
+	endpoint, err := c.EndpointResolverV2.ResolveEndpoint(ctx, s3.EndpointParameters{
+		Bucket:         &bucket,
+		Region:         &c.Region,
+		Endpoint:       c.BaseEndpoint,
+		ForcePathStyle: &c.UsePathStyle,
+		UseFIPS:        new(c.EndpointOptions.UseFIPSEndpoint == aws.FIPSEndpointStateEnabled),
+		UseDualStack:   new(c.EndpointOptions.UseDualStackEndpoint == aws.DualStackEndpointStateEnabled),
+	})
+	if err != nil {
+		return "", fmt.Errorf("cannot resolve the S3 endpoint: %w", err)
+	}
+	return endpoint.URI.String(), nil
 }

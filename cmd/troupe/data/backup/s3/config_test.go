@@ -1,6 +1,9 @@
 package s3
 
 import (
+	"context"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -8,28 +11,72 @@ import (
 
 // Open sends no request, so none of these addresses is contacted.
 func TestOpen_RefusesUnsafeLocations(t *testing.T) {
-	mock(t)
-	for _, c := range [][3]string{
-		{"s3://key:" + secretKey + "@bucket/p", os.Getenv("AWS_ENDPOINT_URL"), "want s3://BUCKET/PREFIX"},
-		{"s3:///p", os.Getenv("AWS_ENDPOINT_URL"), "cannot be empty"},
-		{"s3://bucket", "https://key:" + secretKey + "@store.invalid", "without a user"},
-		{"s3://bucket", "http://store.invalid", "--s3-allow-http"},
+	c := mock(t)
+	c.apply(setup{env: []string{withKeyID, withSecret}})
+	for _, test := range []struct{ location, endpoint, want string }{
+		{location: "s3://key:" + secretKey + "@bucket/p", endpoint: c.url, want: "want s3://BUCKET/PREFIX"},
+		{location: "s3:///p", endpoint: c.url, want: "invalid bucket name"},
+		{location: "s3://bucket", endpoint: "https://key:" + secretKey + "@store.invalid", want: "without a user"},
+		{location: "s3://bucket", endpoint: "store.invalid:9000", want: "want https://HOST"},
+		{location: "s3://bucket", endpoint: "http://store.invalid", want: "--s3-allow-http"},
 	} {
-		t.Setenv("AWS_ENDPOINT_URL", c[1])
-		if _, err := Open(c[0], Options{}); err == nil || !strings.Contains(err.Error(), c[2]) || strings.Contains(err.Error(), secretKey) {
-			t.Errorf("%s at %s: got %v, want %q", c[0], c[1], err, c[2])
-		}
+		t.Setenv("AWS_ENDPOINT_URL", test.endpoint)
+		_, err := Open(t.Context(), test.location, Options{})
+		c.wantError(err, test.want)
 	}
 }
 
-// The test only parses the endpoints, and contacts none of them.
-func TestEndpoint_DefaultRegionAppliesOnlyToOtherStoresThanAmazon(t *testing.T) {
-	mock(t)
-	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "",
-		"https://store.invalid": "us-east-1"} {
-		t.Setenv("AWS_ENDPOINT_URL", endpoint)
-		if _, region, err := endpointOf(Options{}, profile{env: os.Getenv}); err != nil || region != want {
-			t.Errorf("%s: region = %q, %v, want %q", endpoint, region, err, want)
-		}
+// The proxy on loopback refuses every request, so none of these hosts is contacted.
+func TestEndpoint_IsTheOneThatTheSDKResolvesAndIsReported(t *testing.T) {
+	const region = "[default]\nregion = eu-west-1\n"
+	for want, s := range map[string]setup{
+		"https://bucket.s3.eu-west-1.amazonaws.com":           {config: region},
+		"https://bucket.s3.eusc-de-east-1.amazonaws.eu":       {env: []string{"AWS_REGION=eusc-de-east-1"}},
+		"https://bucket.s3.cn-north-1.amazonaws.com.cn":       {env: []string{"AWS_REGION=cn-north-1"}},
+		"https://bucket.s3-fips.us-east-2.amazonaws.com":      {env: []string{"AWS_REGION=us-east-2", "AWS_USE_FIPS_ENDPOINT=true"}},
+		"https://bucket.s3.dualstack.eu-west-1.amazonaws.com": {config: region + "use_dualstack_endpoint = true\n"},
+		"https://a.invalid/bucket":                            {config: region + "endpoint_url = https://a.invalid\n"},
+		"https://b.invalid/bucket":                            {config: region + "services = s\n[services s]\ns3 =\n  endpoint_url = https://b.invalid\n"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			c := mock(t)
+			c.apply(setup{env: []string{"AWS_ENDPOINT_URL", withKeyID, withSecret}})
+			b := c.open(s)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			onProxied.Store(strings.Split(want, "/")[2]+":443", cancel) // which also spares the SDK's retries
+			if _, err := b.Get(ctx, "object"); ctx.Err() == nil {
+				t.Errorf("the proxy was not asked for that host: %v", err)
+			}
+			if len(c.reported) != 1 || !strings.HasPrefix(c.reported[0], want+" ") {
+				t.Errorf("reported %q, want the endpoint once", c.reported)
+			}
+		})
 	}
+}
+
+func TestRegion_IsTheBucketsUnlessOneIsSet(t *testing.T) {
+	c := mock(t)
+	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.Contains(r.Header.Get("Authorization"), "/eu-north-1/s3/") {
+			w.Header().Set("X-Amz-Bucket-Region", "eu-north-1")
+			w.WriteHeader(http.StatusMovedPermanently)
+			return
+		}
+		c.ServeHTTP(w, r)
+	}))
+	defer store.Close()
+	c.wantSigner(c.open(setup{env: []string{withKeyID, withSecret, "AWS_ENDPOINT_URL=" + store.URL}}), "ENV")
+	_, err := c.signer(c.open(setup{env: []string{"AWS_REGION=eu-west-1"}}))
+	c.wantError(err, `"eu-north-1": set AWS_REGION`)
+}
+
+func TestEndpoint_IsCheckedAgainWithTheSettings(t *testing.T) {
+	c := mock(t)
+	b := c.open(setup{env: []string{withKeyID, withSecret, "AWS_ENDPOINT_URL"}, config: "[default]\nendpoint_url = MOCK\n"})
+	if err := os.WriteFile(c.expand("~/.aws/config"), []byte("[default]\nendpoint_url = http://store.invalid\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := c.signer(b)
+	c.wantError(err, "--s3-allow-http")
 }

@@ -35,7 +35,7 @@ func TestAccessDenied_NamesThePermissionFromTheManual(t *testing.T) {
 			}
 		})
 		err := config.ExplainPermission(request())
-		c.wantError(err, "Grant "+permission, `the AWS profile "default"`)
+		c.wantError(err, "Grant "+permission, `profile "default"`)
 		if !errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "belongs to") {
 			t.Errorf("got %v, want fs.ErrPermission without the owner of a local directory", err)
 		}

@@ -2,8 +2,6 @@ package s3
 
 import (
 	"context"
-	"crypto/sha1"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -47,16 +45,17 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// cloud mocks STS, SSO, the two metadata services, and a store whose every object holds the access key id that has
+// cloud mocks STS, the two metadata services, and a store whose every object holds the access key id that has
 // signed the request for it. Each service issues ids that show how they were obtained.
 type cloud struct {
 	*testing.T
 	url, home string
+	reported  []string // the arguments of Options.OnConnect
 
 	mu       sync.Mutex
 	requests map[string]int // by service
 	lifetime time.Duration  // of the credentials that are issued
-	refusing string         // the service that refuses every request, and echoes it
+	refusing string         // the service that refuses every request; the store echoes it
 	refusal  string         // the store's error
 }
 
@@ -73,6 +72,9 @@ func mock(t *testing.T) *cloud {
 	t.Cleanup(server.Close)
 	c.url = server.URL
 	t.Setenv("HOME", c.home)
+	// The SDK has read HOME when the process started.
+	t.Setenv("AWS_CONFIG_FILE", c.expand("~/.aws/config"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", c.expand("~/.aws/credentials"))
 	t.Setenv("AWS_ENDPOINT_URL", c.url)
 	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", c.url)
 	return c
@@ -95,10 +97,6 @@ func serviceOf(r *http.Request) string {
 		return "metadata"
 	case r.URL.Path == "/container":
 		return "container"
-	case r.URL.Path == "/federation/credentials":
-		return "sso"
-	case r.URL.Path == "/token":
-		return "oidc"
 	case r.URL.Path == "/":
 		return "sts"
 	}
@@ -134,11 +132,6 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	case "container":
 		inJSON("CONTAINER" + strings.TrimPrefix(r.Header.Get("Authorization"), secretKey))
-	case "oidc":
-		fmt.Fprint(w, `{"accessToken":"mock-secret-refreshed","expiresIn":3600}`)
-	case "sso":
-		fmt.Fprintf(w, `{"roleCredentials":{"accessKeyId":%q,"secretAccessKey":"mock-secret-key","sessionToken":"mock-secret-token","expiration":%d}}`,
-			"SSO"+strings.TrimPrefix(r.Header.Get("X-Amz-Sso_bearer_token"), secretKey), expiry.UnixMilli())
 	case "sts":
 		if token := r.PostFormValue("WebIdentityToken"); token != "" {
 			signer = "WEB" + strings.TrimPrefix(token, secretKey)
@@ -153,21 +146,13 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (c *cloud) refuse(w http.ResponseWriter, r *http.Request, service string) {
-	body, _ := io.ReadAll(r.Body) // a failure only shortens the echo
-	echo := strings.NewReplacer("&", " ", `"`, " ", "<", " ").Replace(fmt.Sprint("refused by the mock: ", r.Header.Get("Authorization"), " ",
-		r.Header.Get("X-Amz-Security-Token"), " ", r.Header.Get("X-Amz-Sso_bearer_token"), " ", string(body[:min(len(body), 1000)])))
-	if service != "store" && service != "sts" {
-		w.Header().Set("Content-Type", "application/json")
-	}
 	w.WriteHeader(http.StatusForbidden)
-	switch service {
-	case "store":
-		fmt.Fprintf(w, "<Error><Message>%s</Message>%s</Error>", echo, c.refusal)
-	case "sts":
-		fmt.Fprintf(w, "<ErrorResponse><Error><Code>AccessDenied</Code><Message>%s</Message></Error></ErrorResponse>", echo)
-	default:
-		fmt.Fprintf(w, `{"code":"Refused","message":%q}`, echo)
+	if service == "sts" {
+		fmt.Fprint(w, "<ErrorResponse><Error><Code>AccessDenied</Code><Message>refused by the mock</Message></Error></ErrorResponse>")
+		return
 	}
+	fmt.Fprintf(w, "<Error><Message>refused by the mock: %s %s</Message>%s</Error>",
+		r.Header.Get("Authorization"), r.Header.Get("X-Amz-Security-Token"), c.refusal)
 }
 
 // expand replaces ~ with the home directory, and MOCK with the cloud's URL.
@@ -184,20 +169,6 @@ func (c *cloud) write(name, content string) {
 	}
 }
 
-// logIn stores a token as 'aws sso login' does.
-func (c *cloud) logIn(session string, left time.Duration, canRefresh bool) {
-	c.Helper()
-	login := map[string]string{"accessToken": secretKey + "-cached", "expiresAt": time.Now().Add(left).UTC().Format(time.RFC3339)}
-	if canRefresh {
-		login["clientId"] = "client"
-		login["clientSecret"] = secretKey + "-client"
-		login["refreshToken"] = secretKey + "-refresh"
-		login["registrationExpiresAt"] = "2100-01-01T00:00:00Z"
-	}
-	content, _ := json.Marshal(login) // cannot fail for strings
-	c.write(fmt.Sprintf(".aws/sso/cache/%x.json", sha1.Sum([]byte(session))), string(content))
-}
-
 // setup is what a user has configured.
 type setup struct {
 	env                 []string // NAME=VALUE, or NAME to unset it
@@ -206,8 +177,7 @@ type setup struct {
 	metadata            bool     // --s3-instance-metadata
 }
 
-// apply also creates a web identity token, three SSO logins that are valid and two that have expired, and a credential
-// process that puts its arguments into the access key id.
+// apply also creates a web identity token.
 func (c *cloud) apply(s setup) {
 	c.Helper()
 	for _, variable := range s.env {
@@ -221,24 +191,15 @@ func (c *cloud) apply(s setup) {
 			c.write(name, content)
 		}
 	}
-	const process = `#!/bin/sh
-id=PROCESS; for word; do id="$id($word)"; done
-echo '{"Version":1,"AccessKeyId":"'"$id"'","SecretAccessKey":"mock-secret-key","SessionToken":"mock-secret-token"}'`
-	c.write("process", process)
-	c.write("my tools/process", process)
 	c.write("script", "#!/bin/sh\n"+s.script)
 	c.write("token", secretKey+"-jwt")
-	c.logIn("valid", time.Hour, false)
-	c.logIn("https://start.invalid", time.Hour, false)
-	c.logIn("My Company", time.Hour, false)
-	c.logIn("refreshable", -time.Hour, true)
-	c.logIn("expired", -time.Hour, false)
 }
 
 func (c *cloud) open(s setup) *Bucket {
 	c.Helper()
 	c.apply(s)
-	b, err := Open("s3://bucket/prefix", Options{AllowInstanceMetadata: s.metadata})
+	report := func(endpoint, identity string) { c.reported = append(c.reported, endpoint+" "+identity) }
+	b, err := Open(c.Context(), "s3://bucket/prefix", Options{AllowInstanceMetadata: s.metadata, OnConnect: report})
 	if err != nil {
 		c.Fatal(err)
 	}
