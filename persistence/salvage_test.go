@@ -89,3 +89,19 @@ func TestRepair_ResumesAfterAKillAtAnyStep(t *testing.T) {
 		})
 	}
 }
+
+// 'troupe check' plans a salvage before any start, and the server after its start has failed.
+func TestPlanSalvage_IsTheSameBeforeAndAfterAStartOnADamagedCURRENT(t *testing.T) {
+	for _, current := range []string{"", "MANIFEST-800004\n", "LANIFEST-000004\n"} {
+		m := newMarked(t, false)
+		m.close()
+		require.NoError(t, os.WriteFile(filepath.Join(m.dir, metadata.DirName, logName, "CURRENT"), []byte(current), 0o600))
+		before := planSalvage(t, m.dir).NothingLost
+		if err := m.open(); !errors.Is(err, ErrDamaged) {
+			t.Fatalf("CURRENT = %q: got %v, want damage", current, err)
+		}
+		if after := planSalvage(t, m.dir).NothingLost; !before || !after {
+			t.Errorf("CURRENT = %q: nothing is lost before a start: %t, and after it: %t; want both", current, before, after)
+		}
+	}
+}

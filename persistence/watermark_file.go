@@ -60,7 +60,7 @@ func CheckMembershipFileExists(dataDir, dataLogDir string) error {
 // bindingWatermark returns the high watermark that applies to the log of generation p, or nil if there is no valid one.
 func (dd dataDirs) bindingWatermark(p generation) *wal.Watermark {
 	w, _ := dd.readWatermark(p) // an unreadable watermark says nothing about the log
-	if manifest, err := ldb.CurrentManifest(dd.directories(p).Log); w != nil && err == nil && w.SupersededBy(manifest) {
+	if manifest, err := ldb.FindManifest(dd.directories(p).Log); w != nil && err == nil && w.SupersededBy(manifest) {
 		return nil
 	}
 	return w

@@ -2,8 +2,8 @@ package unlocked
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +12,9 @@ import (
 	"sync"
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/ldb"
 )
 
 // directory is a LevelDB storage that never changes the disk. It reads the server's tables in place, and keeps all
@@ -19,6 +22,8 @@ import (
 type directory struct {
 	path string
 	view *View
+	// corruption says why there is no meta, if the file CURRENT is malformed.
+	corruption error
 
 	mu    sync.Mutex
 	meta  storage.FileDesc
@@ -39,17 +44,17 @@ func (v *View) newDirectory(path string) *directory {
 // before it lists the files, so tables that the server adds in between are ignored.
 func (v *View) readDirectory(path string) (*directory, error) {
 	d := v.newDirectory(path)
-	current, err := os.ReadFile(filepath.Join(path, "CURRENT"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+	meta, err := ldb.FindManifest(path)
+	if err == nil {
+		err = d.read(meta)
 	}
-	if meta, ok := parseCurrent(string(current)); ok {
-		// As in LevelDB's own storage, a CURRENT that names a missing manifest counts as missing itself.
-		if err := d.read(meta); err == nil {
-			d.meta = meta
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
+	switch {
+	case err == nil:
+		d.meta = meta
+	case errors.Is(err, diskerr.ErrCorrupt):
+		d.corruption = err
+	case !errors.Is(err, fs.ErrNotExist):
+		return nil, err
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -76,16 +81,6 @@ func (d *directory) read(fd storage.FileDesc) error {
 		d.files[fd] = &content{bytes: b}
 	}
 	return err
-}
-
-// parseCurrent returns the manifest that the content of the file CURRENT names. It accepts what LevelDB accepts, such as
-// a space for a leading zero, so that the view predicts the outcome of a start.
-func parseCurrent(content string) (fd storage.FileDesc, ok bool) {
-	name, complete := strings.CutSuffix(content, "\n")
-	var rest string
-	fd.Type = storage.TypeManifest
-	fields, _ := fmt.Sscanf(name, "MANIFEST-%d%s", &fd.Num, &rest) // a valid name has no rest, which is an error for Sscanf
-	return fd, complete && fields == 1
 }
 
 // parse converts the name of one of LevelDB's files. ok is false if the name is not one.
@@ -124,7 +119,7 @@ func (d *directory) GetMeta() (storage.FileDesc, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.meta.Zero() {
-		return d.meta, fs.ErrNotExist
+		return d.meta, cmp.Or(d.corruption, fs.ErrNotExist)
 	}
 	return d.meta, nil
 }

@@ -6,33 +6,43 @@ import (
 	"testing"
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"troupe/actors/actortest/require"
+	"troupe/persistence/internal/diskerr"
 )
 
 func TestDirectory_AgreesWithLevelDBOnEveryBitFlipInCURRENT(t *testing.T) {
 	const intact = "MANIFEST-000004\n"
-	for bit := range 8 * len(intact) {
-		dir, current := t.TempDir(), []byte(intact)
-		current[bit/8] ^= 1 << (bit % 8)
-		for name, content := range map[string][]byte{"CURRENT": current, "MANIFEST-000004": nil, "LOCK": nil} {
-			if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-				t.Fatal(err)
-			}
+	for _, others := range []map[string]string{
+		{},
+		{"CURRENT.bak": "MANIFEST-000002\n"},
+		{"CURRENT.bak": "MANIFEST-000002\n", "MANIFEST-000002": ""},
+		{"CURRENT.2": "MANIFEST-000002\n", "MANIFEST-000002": ""},
+		{"CURRENT.6": "MANIFEST-000006\n", "MANIFEST-000006": ""},
+	} {
+		dir := t.TempDir()
+		write := func(name, content string) {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 		}
-		view, err := new(View).readDirectory(dir)
-		if err != nil {
-			t.Fatal(err)
+		write("MANIFEST-000004", "")
+		write("LOCK", "")
+		for name, content := range others {
+			write(name, content)
 		}
 		files, err := storage.OpenFile(dir, true)
-		if err != nil {
-			t.Fatal(err)
+		require.NoError(t, err)
+		for bit := range 8 * len(intact) {
+			current := []byte(intact)
+			current[bit/8] ^= 1 << (bit % 8)
+			write("CURRENT", string(current))
+			view, err := new(View).readDirectory(dir)
+			require.NoError(t, err)
+			got, gotErr := view.GetMeta()
+			want, wantErr := files.GetMeta()
+			if got != want || (gotErr == nil) != (wantErr == nil) || diskerr.IsCorrupted(gotErr) != diskerr.IsCorrupted(wantErr) {
+				t.Errorf("CURRENT = %q beside %q: the view finds %v (%v), but LevelDB finds %v (%v)", current, others, got, gotErr, want, wantErr)
+			}
 		}
-		got, gotErr := view.GetMeta()
-		want, wantErr := files.GetMeta()
-		if got != want || (gotErr == nil) != (wantErr == nil) {
-			t.Errorf("CURRENT = %q: the view finds %v (%v), but LevelDB finds %v (%v)", current, got, gotErr, want, wantErr)
-		}
-		if err := files.Close(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, files.Close())
 	}
 }

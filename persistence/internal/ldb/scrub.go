@@ -43,8 +43,8 @@ func (d *Disk) ScrubTarget(dir string) ScrubTarget {
 	return ScrubTarget{Dir: dir, sizes: maps.Clone(d.sizes), journal: d.journal}
 }
 
-// CurrentManifest returns the manifest that the file CURRENT in dir names.
-func CurrentManifest(dir string) (storage.FileDesc, error) {
+// currentManifest returns the manifest that the file CURRENT in dir names. Unlike FindManifest, it tolerates no damage.
+func currentManifest(dir string) (storage.FileDesc, error) {
 	fd := storage.FileDesc{Type: storage.TypeManifest}
 	b, err := os.ReadFile(filepath.Join(dir, "CURRENT"))
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *ScrubTarget) verifyFiles() error {
 }
 
 func (t *ScrubTarget) manifest() (storage.FileDesc, *manifest, error) {
-	fd, err := CurrentManifest(t.Dir)
+	fd, err := currentManifest(t.Dir)
 	if err != nil {
 		return fd, nil, err
 	}
