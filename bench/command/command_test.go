@@ -109,7 +109,7 @@ func TestCommandLine_HidesCredentials(t *testing.T) {
 	if err == nil {
 		err = cmd.ParseFlags([]string{"--quick", "--auth=digest:a:pw", "--config=a=1,ssl.keyStore.password=pw", "--warm=0", "--html=it's"})
 	}
-	const want = `bench sweep --quick --auth REDACTED --config a=1,ssl.keyStore.password=REDACTED --warm 0 --html 'it'\''s'`
+	const want = `bench sweep --quick --auth REDACTED --config 'a=1,ssl.keyStore.password=REDACTED' --warm 0 --html "it's"`
 	if got := commandLine(cmd); err != nil || got != want {
 		t.Errorf("got %s (%v), want %s", got, err, want)
 	}

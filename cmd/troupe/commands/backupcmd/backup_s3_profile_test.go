@@ -43,7 +43,7 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 		return os.WriteFile(login, []byte(`{"Version":1,"AccessKeyId":"PROCESS","SecretAccessKey":"of the process"}`), 0o600)
 	}
 	profiles := fmt.Sprintf("[default]\nrole_arn = arn:aws:iam::123456789012:role/backup\nsource_profile = base\n"+
-		"[profile base]\ncredential_process = \"/bin/cat\" %q\n", login)
+		"[profile base]\ncredential_process = /bin/cat %q\n", login)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err := errors.Join(err, logIn(), os.WriteFile(config, []byte(profiles), 0o600)); err != nil {
 		t.Fatal(err)
