@@ -189,7 +189,9 @@ func (n *node) recover(again bool) {
 		applyTo(tree, &e.record)
 	}
 	last := found.LastZxid
-	tree = znode.NewRestorerOf(tree, nil).Tree(last, fmt.Appendf(nil, "version=%x", uint64(last+1)))
+	restorer := znode.NewRestorerOf(tree, nil)
+	restorer.CloseAllSessions()
+	tree = restorer.Tree(last, fmt.Appendf(nil, "version=%x", uint64(last+1)))
 	d := newDisk(n.w, n)
 	d.storeImport(&state{tree: tree, zxid: last, last: deliveredRecord{zxid: last}},
 		restore.EpochAfterRecovery(old.accepted, n.w.randUpTo(time.Minute)), last.Epoch())

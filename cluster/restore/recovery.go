@@ -11,7 +11,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// A recovery stores a server's whole log as an imported tree, like a restore, but keeps the sessions. The tree has no
+// A recovery stores a server's whole log as an imported tree, like a restore. The tree has no sessions, no
 // membership and no cluster id, so the file counts, and former members that are left out are non-members.
 //
 //	command -> pending -> first election, with all voters -> the others install the winner's snapshot and its Recovery

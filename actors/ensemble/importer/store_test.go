@@ -111,7 +111,7 @@ func TestImport_RecordsNothingOfFilesThatItHasIgnored(t *testing.T) {
 	}
 }
 
-func TestStoreRecovered_KeepsSessionsAndTheClusterVersion(t *testing.T) {
+func TestStoreRecovered_EndsSessionsAndKeepsTheClusterVersion(t *testing.T) {
 	for _, isMember := range []bool{false, true} {
 		d := datatest.New(t)
 		d.Join("former")
@@ -136,8 +136,8 @@ func TestStoreRecovered_KeepsSessionsAndTheClusterVersion(t *testing.T) {
 				sessions[wire.SessionID(id)] = true
 				return nil
 			})
-			if len(sessions) != 2 || !sessions[dummySession] {
-				t.Errorf("member %t: got the sessions %v, want the client's, and one whose expiry is the first record", isMember, sessions)
+			if len(sessions) != 1 || !sessions[dummySession] {
+				t.Errorf("member %t: got the sessions %v, want only the one whose expiry is the first record", isMember, sessions)
 			}
 			return err
 		})

@@ -210,7 +210,7 @@ func (h host) StoreAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.StoreAbse
 func (h host) ReportRecovery(f node.ReportRecovery) {
 	outcome := "they are a quorum of the former voters, so no acknowledged write is lost unless a disk is an older copy"
 	if f.MayHaveLostWrites {
-		outcome = "acknowledged writes that only other disks had may be lost, so restart all clients"
+		outcome = "acknowledged writes that only other disks had may be lost"
 	}
 	detail := fmt.Sprintf("zxid %v, from the disks of the former servers %v: %s", f.Zxid, f.Disks, outcome)
 	event.Event{Type: event.RecoveryElected, Detail: detail}.Emit(h.o.Events, h.o.Logger).Str("detail", detail).

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -90,11 +91,10 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 	r.expect(3, recoverDisk, 0, "Recovered.")
 	r.up(r.listed...)
 
-	resumed, err := r.resume(owner, 4)
-	require.NoError(t, err)
-	if resumed.SessionID() != owner.SessionID() {
-		t.Errorf("session %v, want %v", resumed.SessionID(), owner.SessionID())
+	if _, err := r.resume(owner, 4); !errors.Is(err, client.ErrSessionExpired) {
+		t.Errorf("the lock's holder resumes its session: got %v, want %v", err, client.ErrSessionExpired)
 	}
+	require.NoError(t, r.creating("/lock", wire.ModeEphemeral)(r.session(4, waitTimeout).API))
 	l.awaitWrites(50)
 	l.end()
 	l.checkAckedWrites(r.wantEqualTrees(r.listed...))

@@ -28,7 +28,7 @@ majority, to shrink to one server, and with --copy for a test system.
 The first election waits for every voter, and takes the newest disk. No
 acknowledged write is lost if the disks of a quorum of the former voters take
 part, as they were when the ensemble stopped. With fewer, some may be lost.
-Sessions survive, so if writes may be lost, restart all clients. Disable each
+All sessions end, so no client keeps a lock that the disks lack. Disable each
 former member that is left out, so that no reboot starts it.
 
 The command shows the old and the new members, and asks. It refuses while the

@@ -32,6 +32,7 @@ func printPlan(out io.Writer, q restore.Request, d *disk, r *peermsg.Recovery) {
 	fmt.Fprintln(out, ".")
 	printMembers(out, "Old members", d.Members, "none are stored")
 	printMembers(out, "New members", q.File, "this server alone, standalone")
+	fmt.Fprintln(out, "All sessions end, and their ephemeral znodes are deleted.")
 	if q.Copy {
 		fmt.Fprintln(out, "The result is an independent ensemble, which sends the original nothing. Give it its own quorum secret and backup location.")
 		return
@@ -70,7 +71,6 @@ func printRisk(out io.Writer, q restore.Request, d *disk) {
 	} else {
 		fmt.Fprintln(out, "WARNING: the new members are no quorum of the old voters, so acknowledged writes may be lost.")
 	}
-	fmt.Fprintln(out, "If writes may be lost, restart all clients: sessions survive, so two clients could hold the same lock.")
 	if !d.LogIntact {
 		fmt.Fprintln(out, "WARNING: this disk's log is incomplete, so it does not count towards that quorum.")
 	}
