@@ -116,7 +116,7 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 	r := &root{server: in, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
 		State: published, Metrics: registry, Log: o.Log, Events: o.Events, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter,
 		OthersAreQuorum: &in.stalls.othersAreQuorum, OnLeftBehind: in.stalls.leftBehind.Store, RoleMayBeStale: in.stalls.roleMayBeStale,
-		MaxSilence: maxSilence(cfg, o)},
+		MaxSilence: maxSilence(cfg, o), OnStoppingAfterFailure: in.stalls.setStoppingAfterFailure},
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
 			FourLetterWords: o.Words(&own, registry), State: published, Metrics: registry, Log: o.Log, Events: o.Events, Connections: &in.stalls.connections,
 			MaxLeaderWait: o.MaxLeaderWait}}

@@ -172,3 +172,15 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 		t.Errorf("after %d creates, the children are %v, error %v; want %d children", made, names, err, made+1)
 	}
 }
+
+func TestPanic_LivenessFailsWhileTheReplicaCannotRestart(t *testing.T) {
+	t.Parallel()
+	servertest.ExpectAlarms(t, alarms.OfPanic...)
+	s := start(t, testConfig(t))
+	resume := stick(t, s, "checkpoint") // the stall detector does not time this actor
+	s.Crash("tree", "test")
+	wait.Until(t, "the liveness check fails", func() bool { return !s.IsLive(testTimeout) })
+	resume()
+	wantWrite(t, s, "/restarted")
+	wait.Until(t, "the liveness check passes", func() bool { return s.IsLive(testTimeout) })
+}

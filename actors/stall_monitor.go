@@ -27,8 +27,9 @@ type stallMonitor struct {
 
 	// Set by the replica and its peer.
 	othersAreQuorum atomic.Pointer[func() bool]
-	leftBehind      atomic.Bool // this server does not serve, and another one leads a quorum
-	onlyCopy        atomic.Bool // the files are damaged or gone
+	leftBehind      atomic.Bool               // this server does not serve, and another one leads a quorum
+	onlyCopy        atomic.Bool               // the files are damaged or gone
+	failedAt        atomic.Pointer[time.Time] // when an actor of the replica has failed; nil once the replica can start again
 
 	verdict atomic.Pointer[stall.Verdict]
 }
@@ -131,9 +132,23 @@ func (m *stallMonitor) isUnavailable() bool { return m.verdict.Load().Unavailabl
 
 func (m *stallMonitor) roleMayBeStale() bool { return m.verdict.Load().RoleMayBeStale }
 
+// maxReplicaStop is how long a failed replica may take to stop. It serves nobody meanwhile, so a restart of the process costs little.
+const maxReplicaStop = 10 * time.Second
+
+func (m *stallMonitor) setStoppingAfterFailure(isStopping bool) {
+	if isStopping {
+		m.failedAt.Store(new(time.Now()))
+	} else {
+		m.failedAt.Store(nil)
+	}
+}
+
 // needsRestart reports whether the server is stuck. A hung disk counts only while the ensemble goes on without this
 // server: otherwise the disk may be one of several that hang, and a restart would not help.
 func (m *stallMonitor) needsRestart() bool {
+	if at := m.failedAt.Load(); at != nil && time.Since(*at) > maxReplicaStop {
+		return true
+	}
 	v := m.verdict.Load()
 	diskHangs := v.StorageWait > health.MaxLag
 	return v.Stuck != "" || diskHangs && m.leftBehind.Load()

@@ -130,3 +130,41 @@ func TestProps_ActorStopsAlthoughItSpawnsWhileStopping(t *testing.T) {
 		t.Errorf("the actor has not stopped: %v", err)
 	}
 }
+
+func TestProps_ActorStopsAlthoughItPanicsWhileStopping(t *testing.T) {
+	for _, fatal := range []any{new(actor.Stopping), new(actor.Terminated), new(actor.Stopped)} {
+		t.Run(fmt.Sprintf("%T", fatal), func(t *testing.T) {
+			sys := actor.NewActorSystem(actor.WithLoggerFactory(LoggerFactory(zerolog.Nop())))
+			defer sys.Shutdown()
+			props := func(f actor.ReceiveFunc) *actor.Props {
+				return Props(zerolog.Nop(), "test", func() actor.Actor { return f })
+			}
+			victim := props(func(c actor.Context) {
+				if _, started := c.Message().(*actor.Started); started {
+					c.Spawn(props(func(actor.Context) {}))
+					panic("first")
+				}
+				if fmt.Sprintf("%T", c.Message()) == fmt.Sprintf("%T", fatal) {
+					panic("second")
+				}
+			})
+			reasons := make(chan any, 2)
+			stopped := make(chan bool, 1)
+			sys.Root.Spawn(props(func(c actor.Context) {
+				switch m := c.Message().(type) {
+				case *actor.Started:
+					c.Spawn(victim)
+				case *ChildFailed:
+					reasons <- m.Reason
+					c.Stop(m.Child)
+				case *actor.Terminated:
+					stopped <- true
+				}
+			}))
+			wait.Receive(t, stopped)
+			if first, second := wait.Receive(t, reasons), wait.Receive(t, reasons); first != "first" || second != "second" {
+				t.Errorf("the supervisor has learned of %v and %v, want both panics", first, second)
+			}
+		})
+	}
+}

@@ -113,6 +113,9 @@ type Options struct {
 	OnLeftBehind    func(bool)                   // see peer.Options
 
 	RoleMayBeStale func() bool // see peer.Options
+	// OnStoppingAfterFailure is called with true when an actor has failed, and with false once all actors have stopped and the
+	// files are closed. It may be nil.
+	OnStoppingAfterFailure func(bool)
 }
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
@@ -278,8 +281,15 @@ func (r *Replica) onFailed(c actor.Context, m *supervise.ChildFailed) {
 		if err, ok := m.Reason.(error); ok {
 			r.failure = err
 		}
+		r.reportStoppingAfterFailure(true)
 	}
 	r.end(c)
+}
+
+func (r *Replica) reportStoppingAfterFailure(isStopping bool) {
+	if r.o.OnStoppingAfterFailure != nil {
+		r.o.OnStoppingAfterFailure(isStopping)
+	}
 }
 
 // end stops all children. When they have stopped, the files are closed.
@@ -336,6 +346,7 @@ func (r *Replica) onClose(c actor.Context) {
 
 func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	r.ending = false
+	r.reportStoppingAfterFailure(false)
 	r.o.State.SetCutOff(health.Reason{})
 	if m.replaced && r.failure == nil {
 		r.failure = m.err
