@@ -179,7 +179,10 @@ func TestPanic_LivenessFailsWhileTheReplicaCannotRestart(t *testing.T) {
 	s := start(t, testConfig(t))
 	resume := stick(t, s, "checkpoint") // the stall detector does not time this actor
 	s.Crash("tree", "test")
-	wait.Until(t, "the liveness check fails", func() bool { return !s.IsLive(testTimeout) })
+	wait.Until(t, "the server needs a restart", s.current().stalls.needsRestart)
+	if s.IsLive(testTimeout) {
+		t.Error("the liveness check passes")
+	}
 	resume()
 	wantWrite(t, s, "/restarted")
 	wait.Until(t, "the liveness check passes", func() bool { return s.IsLive(testTimeout) })
