@@ -1,21 +1,29 @@
 package zab
 
-import "time"
+import (
+	"time"
+
+	"troupe/wire/peermsg"
+)
 
 // The other voters commit without the leader's disk: see slow_disk.go. But a learner that lags needs that disk, for the log
 // or a snapshot. If the quorum in turn needs that learner, nothing is committed, and there is no successor to choose. The
 // leader then steps down, provided that its own disk is the only one that is late: a hang of all disks causes no election.
+// If the quorum does not need that learner, the leader transfers leadership under the same condition.
 
 // hungDiskTimeout is how long the leader's disk may hang, if the ensemble waits for nothing else.
 const hungDiskTimeout = 2 * time.Second
 
-// noteDiskProgress restarts the two clocks of the leader's disk. If all disks pause for 3 s and the leader's for 5 s, the
+// noteDiskProgress restarts the clocks of the leader's disk. If all disks pause for 3 s and the leader's for 5 s, the
 // leader's disk makes no progress for 5 s, but is behind the quorum for only 2 s.
 func (l *Leader) noteDiskProgress() {
 	progress := ownDiskProgress{l.pipeline.durable, l.synchronizer.currentStored}
 	behindQuorum := l.pipeline.committed > l.pipeline.durable
 	if !behindQuorum {
 		l.disk.caughtUpAt = l.now
+	}
+	if l.reporter.diskFault != peermsg.DiskStalled {
+		l.disk.responsiveAt = l.now
 	}
 	hasWork := behindQuorum || l.awaitsOwnDisk()
 	if !hasWork || progress != l.disk.progress {
@@ -47,4 +55,30 @@ func (l *Leader) awaitsLeader(n *learner) bool {
 	}
 	awaitsRead := n.stage == stageSyncing && n.source != fromMemory && l.now-n.lastHeardAt >= hungDiskTimeout
 	return awaitsRead || n.stage >= stageSynced
+}
+
+// ownDiskHangsFor returns for how long the leader's disk has hung while the quorum's have not. Without writes, only the reported
+// fault shows that. It has to last, because the followers report a hang of all disks a moment later.
+func (l *Leader) ownDiskHangsFor() time.Duration {
+	behindQuorumFor := l.now - max(l.disk.progressAt, l.disk.caughtUpAt)
+	return max(behindQuorumFor, l.now-l.disk.responsiveAt)
+}
+
+// learnerAwaitsDisk reports whether a learner has waited for the leader's log or snapshot for some time. A snapshot that is still
+// being sent keeps the leader, because a successor would have to begin again, and so do the learners in the queue behind it.
+func (l *Leader) learnerAwaitsDisk() bool {
+	awaitsSnapshot := false
+	sendsSnapshot := false
+	for _, n := range l.learners {
+		hasWaited := l.now-n.readBeganAt >= hungDiskTimeout
+		switch {
+		case n.source == fromMemory, n.link.IsSilent:
+		case n.source == fromLog && hasWaited:
+			return true
+		case n.source == fromSnapshot && hasWaited:
+			awaitsSnapshot = true
+			sendsSnapshot = sendsSnapshot || l.now-n.lastHeardAt < hungDiskTimeout
+		}
+	}
+	return awaitsSnapshot && !sendsSnapshot
 }

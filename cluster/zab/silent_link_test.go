@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"troupe/cluster/backlog"
+	"troupe/wire"
 )
 
 func TestLeader_KeepsASilentLearnerButReportsItAsDown(t *testing.T) {
@@ -18,5 +19,15 @@ func TestLeader_KeepsASilentLearnerButReportsItAsDown(t *testing.T) {
 	r.step(LinkBacklog{Peer: 2})
 	if p := r.l.Stats().Progress; r.l.HasSilentLearner() || len(p) != 3 {
 		t.Errorf("progress = %+v, silent = %v; want all learners back", p, r.l.HasSilentLearner())
+	}
+}
+
+func TestLeader_StatsCountOnlyLearnersThatAreHeard(t *testing.T) {
+	r := servingThree(t)
+	for _, id := range []wire.ServerID{2, 4} {
+		r.step(LinkBacklog{Peer: id, Estimate: backlog.Estimate{IsSilent: true}})
+	}
+	if s := r.l.Stats(); s.Learners != 1 || s.Followers != 1 || s.Observers != 0 {
+		t.Errorf("stats = %+v, want only server 3", s)
 	}
 }
