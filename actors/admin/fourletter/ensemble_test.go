@@ -8,6 +8,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/state"
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -83,6 +84,14 @@ func TestAnswer_MatchesZooKeeperInEachRole(t *testing.T) {
 			t.Errorf("%s: isro = %q, want rw", c.role, got)
 		}
 	}
+}
+
+func TestAnswer_MetricsShowNoLeaderThatHearsNoQuorum(t *testing.T) {
+	w, d := member(t, 3, "leader")
+	w.State.SetCutOff(health.Reason{Text: "nothing arrives"})
+	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tunknown\n", "zk_synced_followers\t0\n"}, []string{"leading"})
+	w.State.SetCutOff(health.Reason{})
+	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tleader\n"}, nil)
 }
 
 // TestAnswer_MatchesZooKeeperInReadOnlyMode checks the output of a read-only server against that of Apache ZooKeeper

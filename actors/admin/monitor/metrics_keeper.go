@@ -21,7 +21,7 @@ var keeperMetrics = func() []Metric {
 	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
 		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any {
-			return boolToInt(s.Mode.Leads())
+			return boolToInt(s.provenMode().Leads())
 		}),
 		is("IsFollower", state.RoleFollower), is("IsObserver", state.RoleObserver), is("IsStandalone", state.RoleStandalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {

@@ -10,13 +10,24 @@ import (
 // peerStates has the names that mntr uses for the modes.
 var peerStates = map[state.Role]string{state.RoleLeader: "leading", state.RoleFollower: "following", state.RoleObserver: "observing"}
 
+// modeUnknown is ZooKeeper's name for a state that is none of the roles.
+const modeUnknown state.Role = "unknown"
+
+// provenMode is the mode for metrics. A leader that hears no quorum may have a successor, and alerts count the leaders.
+func (s *Sample) provenMode() state.Role {
+	if s.Mode == state.RoleLeader && !s.HasQuorum() {
+		return modeUnknown
+	}
+	return s.Mode
+}
+
 // WriteMntr calls put with the name and value of each line of mntr's output. If d is nil, the metrics of the data tree
 // are omitted.
 func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, value any)) {
 	s := f.Sample(d)
 	put("version", f.Version)
-	put("server_state", string(s.Mode))
-	if doing, member := peerStates[s.Mode]; member {
+	put("server_state", string(s.provenMode()))
+	if doing, member := peerStates[s.provenMode()]; member {
 		put("peer_state", doing+" - broadcast")
 	}
 	for i := range allMetrics {
