@@ -313,3 +313,36 @@ func TestDiagnose_NamesTheServersForWhichAFirstElectionWaits(t *testing.T) {
 		}
 	}
 }
+
+// The sole voter was rolled back to before its first write, and yields to server 2, an observer, after each election. Server 1
+// was rolled back too, to a configuration in which it votes.
+func TestDiagnose_OnlyObserverHasDataBesideAVoterThatCannotLead(t *testing.T) {
+	linked := func(id wire.ServerID, config wire.Zxid, n peermsg.Notification) func(*outage) {
+		return func(o *outage) {
+			o.PeerConnected(id, uint64(id), false)
+			o.OnLinkLineage(o.state, id, peermsg.SplitBrainInfo{Server: id, ConfigVersion: config})
+			n.LastZxid = z(1, 9)
+			o.Received(id, &n)
+		}
+	}
+	for name, c := range map[string]struct {
+		config      wire.Zxid
+		isElectable bool
+		want        origin.Cause
+	}{
+		"its configuration is stale": {want: origin.OnlyObserver},
+		"it may still lead":          {isElectable: true, want: origin.NoWait},
+		"it only lacks a quorum":     {config: z(1, 6), want: origin.NoWait},
+	} {
+		d := outageSteps{
+			withConfig(quorum.Config{Voters: ids{self}}),
+			withDisk(zab.DiskState{LogIntact: true}),
+			linked(1, c.config, peermsg.Notification{Voter: true, Electable: c.isElectable}),
+			linked(2, z(1, 6), peermsg.Notification{}),
+			failsToFollow(maxRejections, zab.RoleEnded{}),
+		}.diagnose()
+		if d.Wait.Cause != c.want {
+			t.Errorf("%s: got %+v, want the wait %d", name, d, c.want)
+		}
+	}
+}

@@ -70,6 +70,7 @@ func (m *Machine) PeerDisconnected(peer wire.ServerID) {
 	delete(m.peers, peer)
 	delete(m.peerProcesses, peer)
 	delete(m.queried, peer)
+	delete(m.peerConfigs, peer)
 	m.recheckAddresses()
 	m.release(peer)
 }

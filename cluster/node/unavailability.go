@@ -168,18 +168,32 @@ func (m *Machine) votersWithDifferentData(voters map[wire.ServerID]bool) []wire.
 	return nil
 }
 
-// onlyObserversWithData returns the linked servers that have data, if this server has none and none of them counts itself as a voter.
+// onlyObserversWithData returns the linked servers that have data, if this server has none and none of them is a voter
+// that could lead.
 func (m *Machine) onlyObserversWithData() (observers []wire.ServerID) {
 	for _, id := range slices.Sorted(maps.Keys(m.peers)) {
 		switch n := m.peers[id]; {
 		case n == nil || n.LastZxid == 0:
-		case n.Voter || m.disk.LastZxid != 0:
+		case m.disk.LastZxid != 0:
+			return nil
+		case n.Voter && !n.Electable && m.hasStaleConfig(id): // it stands back for a server that may never stand
+		case n.Voter:
 			return nil
 		default:
 			observers = append(observers, id)
 		}
 	}
 	return observers
+}
+
+// hasStaleConfig reports whether a linked peer has a later configuration than the given one.
+func (m *Machine) hasStaleConfig(peer wire.ServerID) bool {
+	for _, version := range m.peerConfigs {
+		if version > m.peerConfigs[peer] {
+			return true
+		}
+	}
+	return false
 }
 
 // reachesQuorumOf reports whether this server and its linked peers are a quorum of c.
