@@ -101,8 +101,8 @@ func (w *world) cloneMajority(first int, partitioned bool) {
 	w.healed = max(w.healed, w.now+partitionTime)
 	for _, p := range w.pairs {
 		if slices.Contains(clones, p.nodes[0]) != slices.Contains(clones, p.nodes[1]) {
-			p.block(0, partitionTime, 0)
-			p.block(1, partitionTime, 0)
+			p.block(0, partitionTime)
+			p.block(1, partitionTime)
 		}
 	}
 }

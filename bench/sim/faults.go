@@ -118,45 +118,38 @@ func muteAndCrash(w *world, n *node, d time.Duration) {
 }
 
 func isolationFault(w *world, n *node, d time.Duration) {
-	late := time.Duration(0)
 	if w.oneIn(2) {
-		late = w.randUpTo(w.params.peerTimeout)
+		n.overlookSilence(w.randUpTo(w.params.peerTimeout))
 	}
 	w.eachLink(n, func(p *serverPair) {
-		p.block(p.side(n), d, late)
-		p.block(1-p.side(n), d, 0)
+		p.block(p.side(n), d)
+		p.block(1-p.side(n), d)
 	})
 }
 
 // partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices
-// as late as possible.
+// late.
 func partitionUnnoticed(w *world, n *node, d time.Duration) {
 	w.eachLink(n, func(p *serverPair) { w.cutUnnoticed(p, n, d) })
 }
 
 // cutUnnoticed cuts one link, which server n notices later than its peer.
 func (w *world) cutUnnoticed(p *serverPair, n *node, d time.Duration) {
-	s, late := p.stream, w.params.peerTimeout
-	p.block(0, 2*late+d, late)
-	p.block(1, 2*late+d, late)
-	w.after(late, func() {
-		if seen := [2]time.Duration{}; s != nil && !w.o.KeepsSilentLinks {
-			seen[p.side(n)] = late
-			s.sever(seen)
-		}
-	})
+	n.overlookSilence(w.params.peerTimeout)
+	p.block(0, 2*w.params.peerTimeout+d)
+	p.block(1, 2*w.params.peerTimeout+d)
 }
 
 func blockInbound(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *serverPair) { p.block(p.side(n), d, 0) })
+	w.eachLink(n, func(p *serverPair) { p.block(p.side(n), d) })
 }
 
 func blockOutbound(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *serverPair) { p.block(1-p.side(n), d, 0) })
+	w.eachLink(n, func(p *serverPair) { p.block(1-p.side(n), d) })
 }
 
 func oneWayFault(w *world, n *node, d time.Duration) {
-	pick(w, w.pairs).block(w.rnd.IntN(2), d, 0)
+	pick(w, w.pairs).block(w.rnd.IntN(2), d)
 }
 
 // partitionFault partitions the servers into two random groups.
@@ -170,8 +163,8 @@ func bridgeFault(w *world, n *node, d time.Duration) {
 	}
 	for _, p := range w.pairs {
 		if a, b := p.nodes[0], p.nodes[1]; a != n && b != n && side[a.slot] != side[b.slot] {
-			p.block(0, d, 0)
-			p.block(1, d, 0)
+			p.block(0, d)
+			p.block(1, d)
 		}
 	}
 }
@@ -204,8 +197,8 @@ func abandonPendingWrite(w *world, n *node, d time.Duration) {
 		return
 	}
 	p := w.pairOf(n, c.conn.node)
-	p.block(0, d, 0)
-	p.block(1, d, 0)
+	p.block(0, d)
+	p.block(1, d)
 	c.conn.extraLatency = d + 500*time.Millisecond
 	c.write(pick(w, w.history.registers))
 	c.abandon()

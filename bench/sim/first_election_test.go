@@ -303,7 +303,7 @@ func TestFirstElection_AdviceLinksARestoredServerToAGrowingOne(t *testing.T) {
 	c := firstElection{provenance: fromBackup, disks: []diskKind{emptyDisk, bootedClone, recoveredDisk}, lateStarts: 0b100,
 		failure: serverFailure{kind: permanentLoss, step: 1, server: 0}}
 	var isFollowed bool
-	err = c.run(266313, &sets[c.provenance], NoPlantedBug, func(line string) {
+	err = c.run(266330, &sets[c.provenance], NoPlantedBug, func(line string) {
 		isFollowed = isFollowed || strings.Contains(line, "REMEDY: give the stored voters")
 	})
 	if err != nil || !isFollowed {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -355,6 +356,9 @@ func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinAttempt
 	}
 	f := w.node(from)
 	if f.follower == nil || f.joinAttempt != join || f.leaderID != n.id {
+		return
+	}
+	if !slices.Contains(n.leader.Learners(), from) { // the leader drops it: a silent link has held it since an earlier leadership
 		return
 	}
 	sum, ok := f.disk.log.sumAt(z)

@@ -76,8 +76,8 @@ func moveDuringPartition(w *world, leader *node, d time.Duration) {
 			continue
 		}
 		p := w.pairOf(leader, c.conn.node)
-		p.block(0, d+2*time.Second, 0)
-		p.block(1, d+2*time.Second, 0)
+		p.block(0, d+2*time.Second)
+		p.block(1, d+2*time.Second)
 		r := pick(w, w.history.registers)
 		c.write(r)
 		c.conn = nil

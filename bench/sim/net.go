@@ -165,23 +165,13 @@ func (n *node) needsLink(to *node) bool {
 	return n.machine.NeedsLink(position.LatestConfig(), to.id)
 }
 
-// block holds back all messages to one side of the link for d. If the block outlasts peerTimeout plus the extra delay
-// late, the connection breaks, unless the servers decide that themselves.
-func (p *serverPair) block(side int, d, late time.Duration) {
+// block holds back all messages to one side of the link for d. The servers decide whether that ends the link.
+func (p *serverPair) block(side int, d time.Duration) {
 	w := p.w
 	if p.blocked[side] == 0 {
 		p.blockedSince[side] = w.now
 	}
 	p.blocked[side]++
-	if s := p.stream; s != nil && !w.o.KeepsSilentLinks {
-		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond)+late, func() {
-			if p.stream == s && p.blocked[side] > 0 {
-				seen := [2]time.Duration{w.randUpTo(w.params.peerTimeout), w.randUpTo(w.params.peerTimeout)}
-				seen[side] = 0 // the server that receives nothing times out first
-				s.sever(seen)
-			}
-		})
-	}
 	w.after(d, func() {
 		p.blocked[side]--
 		if p.blocked[side] > 0 {
@@ -191,24 +181,6 @@ func (p *serverPair) block(side int, d, late time.Duration) {
 			s.resume(side, w.now-p.blockedSince[side])
 		}
 		p.reconnect()
-	})
-}
-
-// timeOutLinks breaks the streams of a paused or powered-off server after peerTimeout, provided that the callback still
-// returns true at that time.
-func (w *world) timeOutLinks(n *node, still func() bool) {
-	w.eachLink(n, func(p *serverPair) {
-		s, other := p.stream, 1-p.side(n)
-		if s == nil || w.o.KeepsSilentLinks {
-			return
-		}
-		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond), func() {
-			if p.stream == s && still() {
-				var seen [2]time.Duration
-				seen[1-other] = w.randUpTo(20 * time.Millisecond)
-				s.sever(seen)
-			}
-		})
 	})
 }
 

@@ -194,9 +194,7 @@ func (n *node) after(d time.Duration, f func()) {
 // pause suspends the server's process for d, like SIGSTOP.
 func (n *node) pause(d time.Duration) {
 	n.pauseCount++
-	inc := n.incarnation
 	n.tracef("pauses for %v", d)
-	n.w.timeOutLinks(n, func() bool { return n.incarnation == inc && n.pauseCount > 0 })
 	n.w.after(d, func() {
 		n.pauseCount--
 		if n.pauseCount > 0 {
@@ -268,9 +266,7 @@ func (n *node) startProcess() {
 	n.next = n.now() + tickInterval
 	n.after(tickInterval, n.tick)
 	n.after(leaseCheckInterval, n.enforceLeases)
-	if w.o.KeepsSilentLinks {
-		n.after(w.randUpTo(heartbeatInterval), n.watchLinks)
-	}
+	n.after(w.randUpTo(heartbeatInterval), n.watchLinks)
 }
 
 func (d *disk) String() string {
@@ -310,12 +306,9 @@ func (n *node) endIncarnation() {
 // timeout.
 func (n *node) crash(power bool) {
 	n.endIncarnation()
-	if power {
-		inc := n.incarnation
-		n.w.timeOutLinks(n, func() bool { return n.incarnation == inc })
-		return
+	if !power {
+		n.severAll()
 	}
-	n.severAll()
 }
 
 func (n *node) severAll() {

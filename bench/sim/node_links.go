@@ -15,7 +15,7 @@ func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	if n.isStuck(linksPart, func() { n.onLinkUp(peer, s) }) {
 		return
 	}
-	if n.streams[peer] != nil && n.w.o.KeepsSilentLinks { // the handshake replaces a link whose end this server has missed
+	if n.streams[peer] != nil { // the handshake replaces a link whose end this server has missed
 		if n.onLinkDown(peer); !n.alive {
 			return
 		}

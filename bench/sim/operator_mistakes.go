@@ -151,6 +151,17 @@ func (w *world) makeMistake(m OperatorError) {
 
 // restoreEnsemble restores the backup on all servers. If empty is true, their disks are replaced first.
 func (w *world) restoreEnsemble(empty bool) {
+	// Replaced machines may have come back, and admitted their replacements as further voters. The restore leaves those
+	// machines out, so the restored servers that are intact need not be a quorum.
+	for _, n := range w.servers() {
+		if !n.isRunningMember() {
+			continue
+		}
+		voters, restored := len(n.servers().Voters), len(w.servers())
+		if voters > restored && restored-len(w.damaged) <= voters/2 {
+			w.damaged[n] = true
+		}
+	}
 	w.restoreBackup(w.servers(), empty)
 	// A restore in place keeps a server's id, but one that an earlier restore has left without an id still has to bootstrap.
 	w.restoring = slices.DeleteFunc(w.servers(), func(n *node) bool { return !n.selfManaged || n.hasMemberID() })

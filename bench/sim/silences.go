@@ -24,7 +24,6 @@ type outage struct {
 
 func (w *world) configureSilences() {
 	w.configureInterruptions()
-	w.o.KeepsSilentLinks = true
 	w.params.faultsUntil = 22 * time.Second
 	w.params.thinkTime = 100 * time.Millisecond
 	w.params.lastCounter = 0
@@ -114,8 +113,8 @@ func (w *world) beginSilence(leader, down *node) {
 	w.summarize("fault: a silence of kind %d for %v", kind, o.lasts.Round(time.Millisecond))
 	for _, p := range w.pairs {
 		if o.group[p.nodes[0]] != o.group[p.nodes[1]] {
-			p.block(0, o.lasts, 0)
-			p.block(1, o.lasts, 0)
+			p.block(0, o.lasts)
+			p.block(1, o.lasts)
 		}
 	}
 	w.outage = o

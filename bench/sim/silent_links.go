@@ -10,9 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// With Options.KeepsSilentLinks, each server observes its links at every heartbeat, and its silence.Monitor decides when they
-// end. The two ends of a stream decide separately, and a stream that was blocked resumes only after TCP's backoff. Without
-// that option a silent stream ends after peerTimeout, as in release 0.12.0 and on a test server.
+// Each server observes its links at every heartbeat, and its silence.Monitor decides when they end. The two ends of a
+// stream decide separately, and a stream that was blocked resumes only after TCP's backoff.
 
 // standbyHeartbeats is how many heartbeats two followers save on their link, plus one.
 const standbyHeartbeats = 4
@@ -21,7 +20,9 @@ const standbyHeartbeats = 4
 type linkWatch struct {
 	monitor   *silence.Monitor
 	linkClock time.Duration // stands still while the process is paused
-	cutOffAt  time.Duration // for the checker: when the server was last cut off; 0 if it has heard a quorum since
+	// overlooksUntil is the time before which the server does not observe its links.
+	overlooksUntil time.Duration
+	cutOffAt       time.Duration // for the checker: when the server was last cut off; 0 if it has heard a quorum since
 }
 
 // streamEnd is what one side knows of a stream.
@@ -35,17 +36,20 @@ type streamEnd struct {
 func (n *node) startLinkWatch() {
 	p := &n.w.params
 	o := silence.Options{Self: n.id, PeerTimeout: p.peerTimeout}
-	if n.w.o.KeepsSilentLinks && n.hasLeases() && n.w.o.PlantedBug != CloseLinksWithoutQuorum {
+	if n.w.o.PlantedBug != CloseLinksWithoutQuorum {
 		o.MaxSilence = p.syncTimeout
 	}
 	n.linkWatch = linkWatch{monitor: silence.New(o)}
 	n.clientWait.MaxWait = o.MaxSilence
 }
 
+// overlookSilence delays the server's observations by d, as an overloaded machine delays the links' timers.
+func (n *node) overlookSilence(d time.Duration) { n.overlooksUntil = max(n.overlooksUntil, n.w.now+d) }
+
 // watchLinks runs at every heartbeat.
 func (n *node) watchLinks() {
 	n.after(heartbeatInterval, n.watchLinks)
-	if n.hasStuckLinks() {
+	if n.hasStuckLinks() || n.w.now < n.overlooksUntil {
 		return
 	}
 	n.linkClock += heartbeatInterval
@@ -107,10 +111,6 @@ func (s *stream) closeAt(side int) {
 // resume delivers the messages that a block of some length has held back, at TCP's next retransmission.
 func (s *stream) resume(side int, blockedFor time.Duration) {
 	w := s.pair.w
-	if !w.o.KeepsSilentLinks {
-		s.releaseHeld(side)
-		return
-	}
 	pause := blockedFor
 	if limit := w.params.maxRetransmitPause; limit > 0 {
 		pause = min(pause, limit)
@@ -134,9 +134,6 @@ func (s *stream) releaseHeld(side int) {
 
 // reviewSilence does what the peer actor does after each event.
 func (n *node) reviewSilence() {
-	if !n.w.o.KeepsSilentLinks {
-		return
-	}
 	role := n.machine.SilenceRole(n.servers())
 	if n.w.o.PlantedBug == KeepSilentLeader && role.Leader != n.id {
 		role.Config.Voters = []wire.ServerID{role.Leader}

@@ -25,8 +25,6 @@ type Options struct {
 	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
 	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
 	FairWriteScheduling bool
-	// KeepsSilentLinks makes the servers decide when their links end: see silent_links.go.
-	KeepsSilentLinks bool
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace          func(line string)
 	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
@@ -289,9 +287,7 @@ func (w *world) build() {
 	voters := pick(w, []int{3, 3, 5})
 	observers := pick(w, []int{0, 0, 0, 1})
 	w.o.Scenario.configure(w, &voters, &observers)
-	if w.o.KeepsSilentLinks {
-		w.params.maxRetransmitPause = pick(w, []time.Duration{0, time.Second})
-	}
+	w.params.maxRetransmitPause = pick(w, []time.Duration{0, time.Second})
 	w.result.Servers, w.result.Observers = voters+observers, observers
 	for i := range voters {
 		w.voters = append(w.voters, wire.ServerID(i))

@@ -89,7 +89,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 	all.Wait()
 	t.Logf("%d seeds in %v: %+v", seeds, time.Since(begun).Round(time.Millisecond), sum)
 	if seeds >= 100 && (sum.SnapshotTransfers == 0 || sum.EpochRollovers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 ||
-		sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0) {
+		sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0 || sum.CutOffs == 0) {
 		t.Errorf("some kinds of events never occurred in these seeds: %+v", sum)
 	}
 }
@@ -185,14 +185,7 @@ func TestSim_SessionsExpireAfterAllDisksAreWiped(t *testing.T) {
 // TestSim_DivergedServerRejoins: one server returns with an old copy of its disk and forms a quorum, so the only server
 // with the later commits has diverged. That server must be able to rejoin.
 func TestSim_DivergedServerRejoins(t *testing.T) {
-	var sum Result
-	for seed := range scenarioSeeds(t, 8, 40) {
-		r, err := Run(Options{Seed: uint64(seed), Scenario: StaleDisk})
-		if err != nil {
-			t.Errorf("seed %d: %v", seed, err)
-		}
-		sum.add(r)
-	}
+	sum := runScenario(t, StaleDisk, 40)
 	if sum.DivergedServers == 0 {
 		t.Errorf("no server's log diverged: %+v", sum)
 	}
