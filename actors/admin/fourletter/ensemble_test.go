@@ -89,7 +89,7 @@ func TestAnswer_MatchesZooKeeperInEachRole(t *testing.T) {
 func TestAnswer_MetricsShowNoLeaderThatHearsNoQuorum(t *testing.T) {
 	w, d := member(t, 3, "leader")
 	w.State.SetCutOff(health.Reason{Text: "nothing arrives"})
-	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tunknown\n", "zk_synced_followers\t0\n"}, []string{"leading"})
+	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tunknown\n", "zk_synced_followers\t0\n"}, []string{"zk_peer_state"})
 	w.State.SetCutOff(health.Reason{})
 	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tleader\n"}, nil)
 }
