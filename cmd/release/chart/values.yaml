@@ -52,8 +52,10 @@ tls:
 admin:
   # With true, no ACL lets a user export, restore, trace or control through the admin server: only super users may, such as
   # the one in config.superUser. Commands in the pods and backups keep working. With false, the users in 'logins' may too.
-  superUsersOnly: false
+  superUsersOnly: true
 
+# With users, every client must authenticate as one of them. While some clients lack a password, set
+# config.sessionRequireClientSASLAuth to false.
 logins:
   # SASL users and their passwords, as in {alice: secret}. The users at installation get all permissions on the root znode.
   users: {}

@@ -33,8 +33,8 @@ func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 		`config: {"fairness.limit.*": 1, "fairness.limit.sasl:a b": 2}`:                                           {`"fairness.limit.*=1\nfairness.limit.sasl\\:a\\ b=2"`},
 		"{image: {repository: a.example/b, digest: 'sha256:" + digest + "'}, global: {imageRegistry: c.example}}": {"c.example/b@sha256:" + digest},
 		"upgrade: {autoFinalize: false}":                                                                          {`ZOO_CFG_upgrade_autoFinalize: "false"`},
-		"admin: {superUsersOnly: true}":                                                                           {`ZOO_CFG_admin_superUsersOnly: "true"`},
-		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER"},
+		"admin: {superUsersOnly: false}":                                                                          {`ZOO_CFG_admin_superUsersOnly: "false"`},
+		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER", `RequireClientSASLAuth: "true"`},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {
 			`has_quorum{namespace="` + n.name + `",job="zk"}`, `job="zk-backup"`, "replacement: zk-backup", `\"uid\": \"troupe\"`},
 		"{containerSpec: {env: [{name: TZ, value: UTC}], volumeMounts: [{name: more, mountPath: /more}]}, podSpec: {containers: " +

@@ -67,8 +67,9 @@ func TestLogins_ToolsKeepWorkingAfterAUserIsAdded(t *testing.T) {
 	n.writerFlags = []string{"-user=bob:first"}
 	n.start(3, "logins.users.bob=first")
 	n.awaitOutput("'sasl,'bob", "exec", "zk-0", "--", "zkCli.sh", "getAcl", "/")
-	_, err := n.tryExec("writer", "zkCli.sh", "-server", "zk:2181", "create", "/anonymous")
-	n.refused(err, "Insufficient permission")
+	n.exec("zk-0", "zkCli.sh", "create", "/open", "value") // with zkCli's open ACL
+	_, err := n.tryExec("writer", "zkCli.sh", "-server", "zk:2181", "get", "/open")
+	n.refused(err, "authenticat")
 
 	n.upgrade("logins.users.alice=second") // add alice, who sorts before bob but has no permissions; the tools must still authenticate as bob
 	n.verify(3)

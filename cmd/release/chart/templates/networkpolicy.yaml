@@ -30,7 +30,7 @@ spec:
       {{- end }}
     {{- end }}
     {{- end }}
-  # Metrics and health, which show no znodes.
+  # Metrics and health, which show no data, and of the znodes only the top-level names.
   - ports:
     - port: 7000
     {{- if .Values.backup.every }}
