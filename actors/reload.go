@@ -5,6 +5,7 @@ import (
 	"net"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/quorumport"
@@ -64,8 +65,8 @@ func secretKeys(cfg *config.Config) (quorumport.Security, error) {
 }
 
 // ReloadCredentials replaces the passwords, super users and quorum secrets with those in the given configuration, and
-// returns the names of the settings that have changed. Established connections stay open. The server must have been
-// started with a configuration from config.Config.Reloadable.
+// returns the names of the settings that have changed. Call DisconnectRevoked afterwards. The server must have
+// been started with a configuration from config.Config.Reloadable.
 func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err error) {
 	// Deriving keys from a secret is slow on purpose. They are cached now, so that no later handshake has to wait.
 	if len(next.QuorumSecret) > 0 {
@@ -74,4 +75,19 @@ func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err e
 		}
 	}
 	return s.current().config.ReloadCredentials(next), nil
+}
+
+// DisconnectRevoked closes the client connections whose credentials are no longer valid, and returns their number by user.
+func (s *Server) DisconnectRevoked() map[string]int {
+	in := s.current()
+	return in.stalls.connections.DisconnectRevoked(in.system.Root, in.config)
+}
+
+// OldPasswordConnections returns the client connections that have authenticated with the old one of two passwords.
+func (s *Server) OldPasswordConnections() (all []adminapi.OldPasswordConnection) {
+	in := s.current()
+	for _, c := range in.stalls.connections.WithOldPassword(in.config) {
+		all = append(all, adminapi.OldPasswordConnection{User: c.User, Session: c.Session.String(), Address: c.Remote.String()})
+	}
+	return all
 }

@@ -93,6 +93,8 @@ type SessionUsage struct {
 	Requests      float64  `json:"requests_per_second"`
 	Watches       int64    `json:"watches"`
 	Ephemerals    int64    `json:"ephemerals"`
+	// OldPassword is the user, if the connection has authenticated with the old one of two passwords. The admin server sets it.
+	OldPassword string `json:"old_password,omitempty"`
 }
 
 // Matches reports whether the session's IP address or one of its users matches a key of fair.Rules.

@@ -31,7 +31,7 @@ func TestCheckWarnings_ReportDisabledAccessControl(t *testing.T) {
 		{"SASLAuthenticationProvider.superPassword=x\njava.security.auth.login.config=" + jaas, 0o644, []string{"superPassword: the secret is world-readable"}},
 	} {
 		path := filepath.Join(t.TempDir(), "zoo.cfg")
-		if err := os.WriteFile(path, []byte("dataDir="+dir+"\nclientPort=2181\n"+c.lines+"\n"), c.mode); err != nil {
+		if err := os.WriteFile(path, []byte("dataDir="+dir+"\nclientPort=2181\nadmin.superUsersOnly=true\n4lw.commands.whitelist=ruok\n"+c.lines+"\n"), c.mode); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Chmod(path, c.mode); err != nil {

@@ -140,6 +140,7 @@ func (c *Config) CopyRuntimeState(running *Config, active membership.Membership)
 			}
 		}
 		keepSpelling(&c.ClientAddress, running.ClientAddress)
+		keepSpelling(&c.Admin.Address, running.Admin.Address)
 		keepSpelling(&c.Secure.Address, running.Secure.Address)
 	}
 }

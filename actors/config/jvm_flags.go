@@ -146,8 +146,10 @@ func (p *parser) applyFlags(flags []jvmFlag) {
 			p.applyEntry(e, p.ruleFor(e.name))
 		case isKnown && !strings.HasSuffix(known.Name, "*"):
 			p.warn(e, "ignored: as in Apache ZooKeeper, this flag must be written as -D"+systemProperty(e.name))
+			p.refuseNearMiss(e)
 		default:
 			p.warn(e, "ignored: this flag is meant for a JVM, and Troupe does not run on one")
+			p.refuseNearMiss(e)
 		}
 	}
 	slices.Reverse(p.warnings[warnings:])

@@ -58,6 +58,16 @@ func fourLetterWords(p *parser, e entry) {
 	p.cfg.FourLetterWords = set
 }
 
+// checkWordRedaction keeps the default words, which need no authentication, from telling about clients, znodes or machines
+// if clients must authenticate.
+func (p *parser) checkWordRedaction() {
+	if _, hasWhitelist := p.entries[fourLetterWordsKey]; !hasWhitelist && p.cfg.clientsMustAuthenticate() {
+		p.cfg.Admin.RedactsWords = true
+		delete(p.cfg.FourLetterWords, "cons") // little would be left of these
+		delete(p.cfg.FourLetterWords, "envi")
+	}
+}
+
 // checkWords enables the four-letter word isro if read-only mode is enabled, as Apache ZooKeeper does.
 func (p *parser) checkWords() {
 	if p.cfg.ReadOnlyMode {

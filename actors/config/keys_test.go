@@ -35,7 +35,8 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 		}
 		line := k.Name + "=" + k.Default
 		got, warnings, err := parseString(enough + line + "\n")
-		got.Admin.Address = base.Admin.Address // any admin key makes the admin server listen on all interfaces
+		got.Admin.Address = base.Admin.Address // any admin key gives the admin server the client port's address
+		got.Admin.SuperUsersOnlyIsSet = false
 		if err != nil || len(warnings) > 0 {
 			t.Errorf("the default %s gives warnings %v, error %v; want none", line, warnings, err)
 		} else if d := describe(got, base); d != "" {

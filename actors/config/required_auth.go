@@ -30,6 +30,16 @@ func (c *Config) KeyRequiringAuth() string {
 	return ""
 }
 
+func (c *Config) clientsMustAuthenticate() bool {
+	key := c.KeyRequiringAuth()
+	return key != "" && key != needCertKey
+}
+
+// HasUsers reports whether the configuration names a user of any kind.
+func (c *Config) HasUsers() bool {
+	return len(c.SuperUserSchemes()) > 0 || c.Secure.Login.SASL() || c.Secure.TLSEnabled()
+}
+
 // RequiresClientCertificate reports whether no client can connect without a certificate.
 func (c *Config) RequiresClientCertificate() bool {
 	return c.Secure.Only && c.Secure.ClientAuth == tls.RequireAndVerifyClientCert

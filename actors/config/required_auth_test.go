@@ -30,11 +30,11 @@ func TestAdminPortSkipsCertificates_OnlyIfClientsOfOtherMachinesNeedOne(t *testi
 		mTLS   = "secureClientPort=2281 "
 	)
 	for lines, want := range map[string]bool{
-		mTLS + "admin.serverPort=8080":                                             true,
-		mTLS + "admin.serverAddress=192.0.2.1":                                     true,
-		mTLS + "admin.forceHttps=true":                                             true,
-		mTLS + "admin.portUnification=true admin.needClientAuth=true":              true,
-		mTLS + "admin.serverPort=8080 clientPort=2181 clientPortAddress=127.0.0.1": true,
+		mTLS + "admin.serverPort=8080":                                              true,
+		mTLS + "admin.serverAddress=192.0.2.1":                                      true,
+		mTLS + "admin.forceHttps=true":                                              true,
+		mTLS + "admin.portUnification=true admin.needClientAuth=true":               true,
+		mTLS + "admin.serverAddress=:: clientPort=2181 clientPortAddress=127.0.0.1": true,
 		mTLS:                              false,
 		mTLS + "admin.serverAddress=::1":  false,
 		mTLS + "admin.enableServer=false": false,

@@ -10,6 +10,7 @@ import (
 
 // check validates the settings that depend on each other.
 func (p *parser) check() {
+	p.checkNearMisses()
 	p.checkDirectories()
 	p.checkSessionTimeouts()
 	p.checkSuperDigest()
@@ -20,6 +21,8 @@ func (p *parser) check() {
 	p.checkPeerType()
 	p.checkClientPort()
 	p.checkSecure()
+	p.checkAdmin()
+	p.checkWordRedaction()
 	p.checkLimits()
 	p.checkQuorum()
 	p.checkLinearizableReads()

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands"
 	"troupe/cmd/troupe/commands/backupcmd"
 	"troupe/cmd/troupe/commands/diagnosecmd"
@@ -27,6 +28,7 @@ import (
 const groupOther = "Other commands:"
 
 func main() {
+	remote.HidePasswordsInProcessList()
 	supervisor.RunIfInvoked()
 	os.Exit(entrypoint.Run(context.Background(), os.Args, newBinary()))
 }

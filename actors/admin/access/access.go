@@ -27,6 +27,8 @@ const (
 	RightDiagnose
 	// RightControl allows operations that change no data, such as a leadership transfer.
 	RightControl
+	// RightEndSession allows ending sessions, and seeing their users.
+	RightEndSession
 	// RightReadZnode allows reading a single znode, if that znode's ACL allows it too.
 	RightReadZnode
 	// RightResetStats allows resetting statistics, as the four-letter words srst and crst do.
@@ -38,7 +40,9 @@ const (
 )
 
 // IsAudited reports whether uses of the right are recorded in the audit log.
-func (r Right) IsAudited() bool { return r == RightRestore || r == RightControl }
+func (r Right) IsAudited() bool {
+	return r == RightRestore || r == RightControl || r == RightEndSession
+}
 
 func (r Right) bypassesACLs() bool {
 	return r == RightReadAll || r == RightRestore || r == RightDiagnose
@@ -100,6 +104,8 @@ type Rules struct {
 	CertificateRequired bool
 	// SuperUsersOnly reports whether no ACL makes a user an administrator.
 	SuperUsersOnly bool
+	// LeftToRootACL are the rights to which SuperUsersOnly does not apply.
+	LeftToRootACL []Right
 	// SuperUserSchemes are the schemes in which super users are configured.
 	SuperUserSchemes []string
 	SkipACL          bool
@@ -144,7 +150,7 @@ func (r Rules) SuperUser() string {
 
 // Exclusion returns why the configuration keeps a caller from a right that is not public, or "" if that is left to ACLs.
 func (r Rules) Exclusion(c Caller, right Right) (why string) {
-	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() {
+	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() && !slices.Contains(r.LeftToRootACL, right) {
 		return "Not authorized: with admin.superUsersOnly=true, this command needs " + r.SuperUser()
 	}
 	return r.AdmissionRefusal(c)

@@ -30,6 +30,13 @@ type Events struct {
 	Events  []events.Event `json:"events"` // the oldest first
 }
 
+// OldPasswordConnection is a connection that the removal of a user's old password would close.
+type OldPasswordConnection struct {
+	User    string `json:"user"` // scheme:name
+	Session string `json:"session"`
+	Address string `json:"address"`
+}
+
 // Sessions is the reply of sessions.
 type Sessions struct {
 	Total    int                      `json:"total"`    // before the limit is applied

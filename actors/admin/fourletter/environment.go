@@ -1,11 +1,26 @@
 package fourletter
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 func (w *Handler) conf(a *response) {
 	h := w.Host()
-	a.WriteString(w.ReportedConfig().ConfCommandOutput(h.DataDirSize, h.LogDirSize))
+	text := w.ReportedConfig().ConfCommandOutput(h.DataDirSize, h.LogDirSize)
+	if !w.RedactsWords() {
+		a.WriteString(text)
+		return
+	}
+	text, _, _ = strings.Cut(text, "membership:")
+	for line := range strings.Lines(text) {
+		if _, value, _ := strings.Cut(line, "="); isNumber(value) { // the others are directories and addresses
+			a.WriteString(line)
+		}
+	}
 }
+
+func isNumber(value string) bool { return strings.Trim(value, "-0123456789\n") == "" }
 
 func (w *Handler) dirs(a *response) {
 	h := w.Host()

@@ -4,7 +4,11 @@ import "encoding/json"
 
 // hlth writes the ensemble's health as one line of JSON, also while the server does not serve clients.
 func (w *Handler) hlth(a *response) {
-	if err := json.NewEncoder(a).Encode(w.Health(a.tree)); err != nil {
+	report := w.Health(a.tree)
+	if w.RedactsWords() {
+		report = report.WithoutAddresses()
+	}
+	if err := json.NewEncoder(a).Encode(report); err != nil {
 		a.WriteString(err.Error())
 	}
 }

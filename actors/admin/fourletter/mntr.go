@@ -7,7 +7,11 @@ import (
 )
 
 func (w *Handler) mntr(a *response) {
-	w.WriteMntr(a.tree, func(name string, value any) {
+	tree := *a.tree       // other answers share it
+	if w.RedactsWords() { // these are keyed by the names of top-level znodes
+		tree.Quotas, tree.Reads, tree.Writes = nil, nil, nil
+	}
+	w.WriteMntr(&tree, func(name string, value any) {
 		if v, ok := value.(float64); ok {
 			value = monitor.FormatDecimal(v)
 		}

@@ -33,9 +33,11 @@ func (w *Handler) srvr(a *response) {
 func (w *Handler) stat(a *response) {
 	w.writeVersionHeader(a)
 	a.WriteString("Clients:\n")
-	for _, c := range w.Metrics.Connections() {
-		writeConnectionLine(a, c)
-		a.WriteString(")\n")
+	if !w.RedactsWords() {
+		for _, c := range w.Metrics.Connections() {
+			writeConnectionLine(a, c)
+			a.WriteString(")\n")
+		}
 	}
 	a.WriteByte('\n')
 	w.writeServerSummary(a)

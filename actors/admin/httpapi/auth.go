@@ -76,6 +76,9 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 		return status, why
 	}
 	rules := s.accessRules(q.tree, q.resetWord)
+	if hasOtherWay(q.Request) && !s.o.Info.Config.Admin.SuperUsersOnlyIsSet {
+		rules.SuperUsersOnly = false
+	}
 	if why := rules.DenialReason(q.caller, q.requiredRight); why != "" {
 		return http.StatusForbidden, why
 	}
@@ -102,6 +105,7 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		RequiredSchemes:     c.Secure.Login.Required,
 		CertificateRequired: c.RequiresClientCertificate(),
 		SuperUsersOnly:      c.Admin.SuperUsersOnly,
+		LeftToRootACL:       leftToRootACL(c.WithCurrentCredentials(), d),
 		SuperUserSchemes:    c.WithCurrentCredentials().SuperUserSchemes(),
 		SkipACL:             d.SkipACL,
 		RootACL:             d.RootACL,

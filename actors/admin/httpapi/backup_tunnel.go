@@ -56,7 +56,7 @@ func (s *relayService) serveBackupCommand(w http.ResponseWriter, r *http.Request
 		return
 	}
 	r.URL.Path, r.Host = s.o.Info.Config.Admin.CommandURL+"/"+name, "localhost" // no browser can open a tunnel, so DNS rebinding is no concern
-	s.route(w, r)
+	s.route(w, withOtherWay(r))
 }
 
 // singleConnListener is a net.Listener that yields one connection.

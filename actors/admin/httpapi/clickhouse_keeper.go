@@ -109,6 +109,9 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 			r = r.Clone(r.Context())
 			r.Header.Set("Authorization", "ip")
 		}
+		if s.o.Info.IsWhitelisted(name) {
+			r = withOtherWay(r)
+		}
 		q := &commandRequest{Request: r, out: w, requiredRight: right}
 		status, answer := s.runFourLetterWord(q, name)
 		if right.IsAudited() {
@@ -132,6 +135,7 @@ func (s *commandService) runFourLetterWord(q *commandRequest, name string) (stat
 	case !is:
 		return http.StatusBadRequest, "Invalid four letter command."
 	case !allowed && right == access.RightListPaths, // these four-letter words do not filter paths by ACL
+		!allowed && right == access.RightReadMetrics && f.RedactsWords(),
 		s.o.Info.DeniedByKeeperAllowList(name):
 		return http.StatusForbidden, "Command is disabled. Check server settings."
 	}

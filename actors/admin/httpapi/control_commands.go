@@ -111,7 +111,7 @@ func (s *commandService) reload(q *commandRequest) (*adminapi.Reload, error) {
 	if err != nil {
 		return nil, refusal(http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 	}
-	reply := &adminapi.Reload{Changed: orEmpty(changed), NeedRestart: orEmpty(needRestart)}
+	reply := &adminapi.Reload{Changed: orEmpty(changed), NeedRestart: orEmpty(needRestart), OldPasswords: s.oldPasswordConnections()}
 	if s.o.TakeCredentialChanges != nil {
 		reply.CredentialChanges = orEmpty(s.o.TakeCredentialChanges())
 	}

@@ -56,7 +56,7 @@ type fakeServer struct {
 }
 
 func newFakeServer(t *testing.T) *fakeServer {
-	cfg, _, err := config.Parse(strings.NewReader("dataDir="+t.TempDir()+"\nclientPort=1\ninitLimit=1\nsyncLimit=1\n"+
+	cfg, _, err := config.Parse(strings.NewReader("dataDir="+t.TempDir()+"\nclientPort=1\ninitLimit=1\nsyncLimit=1\nadmin.superUsersOnly=false\n"+
 		"server.1=a:2:3\nserver.2=b:2:3\nserver.3=c:2:3\n"), "zoo.cfg")
 	require.NoError(t, err)
 	cfg.MyID = 1

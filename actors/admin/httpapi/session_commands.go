@@ -39,10 +39,9 @@ func (s *commandService) clientControl(q *commandRequest, defaultLimit int) (mon
 	return c, limit, nil
 }
 
-// canSeeUserNames reports whether the caller may see clients' user names. That requires RightControl, as ending a session
-// does.
+// canSeeUserNames reports whether the caller may see clients' user names. That requires the right to end sessions.
 func (s *commandService) canSeeUserNames(q *commandRequest) bool {
-	return s.accessRules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
+	return s.accessRules(q.tree, "").DenialReason(q.caller, access.RightEndSession) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
 }
 
 func isAddress(client string) bool {
@@ -57,6 +56,9 @@ func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error)
 		return nil, err
 	}
 	all, named := c.Admission().Sessions(), s.canSeeUserNames(q)
+	if named {
+		s.markOldPasswords(all)
+	}
 	for i := range all {
 		if u := &all[i]; !named && len(u.Users) > 0 {
 			u.Users = []string{hiddenUsers}
@@ -88,6 +90,28 @@ func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error)
 	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
 	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))], Stored: stored}, nil
+}
+
+// oldPasswordFinder is the part of actors.Server that knows what connections have authenticated with.
+type oldPasswordFinder interface {
+	OldPasswordConnections() []adminapi.OldPasswordConnection
+}
+
+func (s *commandService) oldPasswordConnections() []adminapi.OldPasswordConnection {
+	if server, ok := s.o.Info.ServerControl().(oldPasswordFinder); ok {
+		return server.OldPasswordConnections()
+	}
+	return nil
+}
+
+func (s *commandService) markOldPasswords(all []admission.SessionUsage) {
+	users := make(map[string]string)
+	for _, c := range s.oldPasswordConnections() {
+		users[c.Session] = c.User
+	}
+	for i := range all {
+		all[i].OldPassword = users[all[i].Session]
+	}
 }
 
 // sessionFinder is the part of actors.Server that looks a session up in the tree.

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"os"
 	"sync/atomic"
 	"time"
@@ -137,6 +138,11 @@ func (f *ServerInfo) IsWhitelisted(word string) bool {
 		return (*changed)[word]
 	}
 	return f.Config.FourLetterWords[word]
+}
+
+// RedactsWords reports whether four-letter words leave out paths, session ids, addresses and directories, as of the last reload.
+func (f *ServerInfo) RedactsWords() bool {
+	return cmp.Or(f.reloadedConfig.Load(), f.Config).Admin.RedactsWords
 }
 
 // Mode returns the server's mode, or "" for a member without a leader. A standalone server that replicates from an

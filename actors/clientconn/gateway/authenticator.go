@@ -13,6 +13,7 @@ func authenticator(c *config.Config, log zerolog.Logger) *session.Authenticator 
 	current := config.MemoizePerCredentials(c, func(c *config.Config) *session.Authenticator { return authenticatorFor(c, log) })
 	a := *current()
 	a.Current = current
+	a.StatusOf = c.StatusOf
 	return &a
 }
 

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/security/authn"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
@@ -319,11 +320,15 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 		g.silent.add(s)
 	}
 	s.actor = session.New(o)
+	s.rememberCertificate()
 	g.spawning = s.actor
 	s.pid = c.SpawnPrefix(g.props, "session")
 	g.spawning = nil
 	g.sessions[s.pid.Id] = s
 	g.o.Connections.add(s)
+	if s.userWith(g.o.Config, authn.CredentialRevoked) != "" { // a reload has overtaken the TLS handshake
+		s.disconnect(c.ActorSystem().Root, disconnects.Reason(session.CredentialRevoked))
+	}
 }
 
 // admits reports whether a connection may be served. Otherwise it is treated as on a server without a leader.

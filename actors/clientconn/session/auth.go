@@ -38,6 +38,10 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	}
 	switch verdict {
 	case authn.Authenticated:
+		isSuperUser := len(ids) == 2 && ids[0].Scheme == "super" // the configuration has no other digest user
+		if isSuperUser && !s.Remember(authn.Credential{ID: ids[1], IsSuperUser: true}) {
+			return closeAsRevoked()
+		}
 		p := connection.AuthResult{IDs: ids, Reply: &responder.PrecomputedReply{}}
 		if auth.IsWrongSuperPassword(ids) {
 			s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))

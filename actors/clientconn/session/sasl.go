@@ -43,7 +43,11 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 	if a.Done {
 		s.saslServer = nil
 		p.IDs = []wire.ID{{Scheme: "sasl", ID: a.User}}
-		if slices.Contains(s.o.Auth.current().SuperUsers, a.User) {
+		isSuperUser := slices.Contains(s.o.Auth.current().SuperUsers, a.User)
+		if !s.Remember(authn.Credential{ID: p.IDs[0], Password: a.Password, IsSuperUser: isSuperUser}) {
+			return closeAsRevoked()
+		}
+		if isSuperUser {
 			p.IDs = append(p.IDs, wire.ID{Scheme: "super"})
 		}
 		if a.UsedOldPassword {
@@ -89,6 +93,8 @@ type Authenticator struct {
 
 	// Current returns the Authenticator with the credentials of the last reload; nil if there are no reloads.
 	Current func() *Authenticator
+	// StatusOf judges a credential by the last reload; nil if there are no reloads.
+	StatusOf func(authn.Credential) authn.CredentialStatus
 }
 
 func (a *Authenticator) current() *Authenticator {

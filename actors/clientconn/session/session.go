@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -16,6 +17,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/protoactor"
+	"troupe/actors/security/authn"
 	"troupe/actors/security/sasl"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
@@ -112,6 +114,8 @@ type Session struct {
 	saslServer           sasl.Server // the SASL exchange in progress, or nil
 	closeReason          error       // why the connection is closing; nil while it is open
 	readErr              error       // the read error; nil while reading works
+
+	credentials atomic.Pointer[[]authn.Credential] // replaced as a whole, because a reload reads it
 }
 
 // New returns the actor, which then owns the connection.

@@ -62,7 +62,8 @@ func (s *digestServer) Step(token []byte) (StepResult, error) {
 		for i, password := range passwords {
 			secret := d.Secret(encode(user), encode(string(password)))
 			if subtle.ConstantTimeCompare([]byte(d.Response(secret, "AUTHENTICATE:")), []byte(d["response"])) == 1 {
-				return StepResult{Token: []byte("rspauth=" + d.Response(secret, ":")), Done: true, User: user, UsedOldPassword: i > 0}, nil
+				return StepResult{Token: []byte("rspauth=" + d.Response(secret, ":")), Done: true, User: user,
+					Password: password, UsedOldPassword: i > 0}, nil
 			}
 		}
 	}

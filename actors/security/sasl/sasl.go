@@ -20,6 +20,8 @@ type StepResult struct {
 	Token []byte // the token to send to the client; may be nil
 	Done  bool   // the client has authenticated as User
 	User  string
+	// Password is the one that the client has proved to know; "" for Kerberos.
+	Password Password
 	// UsedOldPassword is true if the client has authenticated with its previous password, during a rotation.
 	UsedOldPassword bool
 }

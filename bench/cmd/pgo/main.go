@@ -77,7 +77,7 @@ func profileEnsemble(ctx context.Context, binary, dir string) (profiles []*profi
 		return nil, err
 	}
 	enableAdmin := func(i int, spec *servers.ServerSpec) {
-		spec.Config = append(spec.Config, "admin.serverAddress=127.0.0.1", fmt.Sprint("admin.serverPort=", adminPorts[i]))
+		spec.Config = append(spec.Config, "admin.serverAddress=127.0.0.1", "admin.superUsersOnly=false", fmt.Sprint("admin.serverPort=", adminPorts[i]))
 	}
 	e, err := servers.NewEnsemble(servers.EnsembleSpec{Kind: servers.Troupe, Dir: dir, Servers: voters, Binary: binary},
 		servers.EnsembleLayout{Members: members, AdjustSpec: enableAdmin})

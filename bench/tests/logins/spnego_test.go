@@ -34,7 +34,8 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	properties := []string{"-Djava.security.auth.login.config=" + file, "-Djava.security.krb5.conf=" + k.conf}
 	s := startWith(t, servers.Troupe,
-		[]string{"admin.serverAddress=127.0.0.1", fmt.Sprint("admin.serverPort=", ports[0]), "sessionRequireClientSASLAuth=true"}, properties...)
+		[]string{"admin.serverAddress=127.0.0.1", fmt.Sprint("admin.serverPort=", ports[0]), "sessionRequireClientSASLAuth=true", "admin.superUsersOnly=false"},
+		properties...)
 	s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1)
 	c, err := client.Dial(t.Context(), options(t, s, file, "Alice", properties...))
 	if err != nil {

@@ -44,14 +44,16 @@ type protection struct {
 }
 
 var protections = []protection{
-	{name: "nothing is protected", isInManual: true},
-	{name: "an ACL hides a znode", isInManual: true, hidesZnode: true},
-	{name: "the ACL of `/` names administrators", isInManual: true, hidesZnode: true, rootNamesUsers: true},
-	{name: "SASL is required", isInManual: true, hidesZnode: true, requiredScheme: "sasl"},
-	{name: "certificates are required", isInManual: true, hidesZnode: true, requiresCertificate: true},
-	{name: "`admin.superUsersOnly=true`, and SASL is required", isInManual: true, hidesZnode: true, requiredScheme: "sasl", superUsersOnly: true},
-	{name: "`admin.snapshot.enabled=false`", isInManual: true, disablesExports: true},
+	{name: "the defaults", isInManual: true, hidesZnode: true, superUsersOnly: true},
+	{name: "SASL is required", isInManual: true, hidesZnode: true, requiredScheme: "sasl", superUsersOnly: true},
+	{name: "certificates are required", isInManual: true, hidesZnode: true, requiresCertificate: true, superUsersOnly: true},
+	{name: "`admin.snapshot.enabled=false`", isInManual: true, disablesExports: true, superUsersOnly: true},
+	{name: "`admin.superUsersOnly=false`, and `/` is open", isInManual: true, hidesZnode: true},
+	{name: "`admin.superUsersOnly=false`, and `/` names administrators", isInManual: true, hidesZnode: true, rootNamesUsers: true},
 
+	{name: "nothing is protected"},
+	{name: "SASL", hidesZnode: true, requiredScheme: "sasl"},
+	{name: "certificates", hidesZnode: true, requiresCertificate: true},
 	{name: "SASL, and nothing is hidden", requiredScheme: "sasl"},
 	{name: "SASL and certificates", isInShortRun: true, hidesZnode: true, requiredScheme: "sasl", requiresCertificate: true},
 	{name: "SASL, certificates and administrators", hidesZnode: true, rootNamesUsers: true, requiredScheme: "sasl", requiresCertificate: true},

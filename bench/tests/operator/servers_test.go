@@ -57,7 +57,8 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 		cfg := config.Default()
 		cfg.DataDir, cfg.ClientPort, cfg.ForceSync = t.TempDir(), ports[n+i], false
 		cfg.DataLogDir, cfg.Admin.Port, cfg.Exporter.Port, cfg.Exporter.Address = cfg.DataDir, 0, 0, "127.0.0.1"
-		cfg.PeerTimeout = 10 * time.Second // a server that is starved of CPU is not considered dead
+		cfg.PeerTimeout = 10 * time.Second                                    // a server that is starved of CPU is not considered dead
+		cfg.Admin.SuperUsersOnly, cfg.Admin.SuperUsersOnlyIsSet = false, true // most tests are about the rules of the root's ACL
 		if n > 1 {
 			cfg.MyID, cfg.Servers = members[i].ID, members
 		}

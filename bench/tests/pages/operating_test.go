@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"strings"
 	"testing"
 
 	"troupe/bench/servers/servertest"
@@ -35,7 +34,5 @@ timeout 60 sh -c 'until curl -s http://127.0.0.1:8080/commands/conf | grep "max_
 	out := carryOut(t, noServer+newInstallation+withoutArguments+correctedReload, nil)
 	wantInOrder(t, out, "\nno bundle", `"outcome":"refuse"`, "A server would start", "0.0.0.0:2181 (all interfaces)", "1 of 1 servers", "SESSION",
 		"server 1 started", "server-1/recent.log", "\nreload refused")
-	if _, check, _ := strings.Cut(out, "+ troupe check strict.cfg"); strings.Contains(check[:strings.Index(check, "+ troupe start")], "admin") {
-		t.Errorf("check has upgrade notes for a new installation:\n%s", check)
-	}
+	wantInOrder(t, out, "+ troupe check strict.cfg", "admin.superUsersOnly", "4lw.commands.whitelist", "+ troupe start")
 }

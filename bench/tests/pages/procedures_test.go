@@ -272,6 +272,11 @@ func (o *operator) rotatePassword(user string) {
 	o.acceptsEverywhere(o.current[user])
 	o.notePassword(user)
 	o.configureClients()
+	listSessions := substitute(o.t, steps[2], "app", user)
+	if user == "app" { // the writers' user
+		wantInOrder(o.t, o.onAdmin(listSessions), "sasl:app (old password)")
+		o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
+	}
 	o.push(substitute(o.t, steps[3], "app", user))
 }
 

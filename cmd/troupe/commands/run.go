@@ -14,6 +14,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/server/serverlog"
 )
 
@@ -34,6 +35,9 @@ func (t Tree) Run(ctx context.Context, args []string, out, errs io.Writer) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return 0
+	}
+	if hint := remote.FailureHint(cmd); hint != "" && mayBeRefusal(err) {
+		defer output.Notef(errs, "%s", hint)
 	}
 	if exit, ok := errors.AsType[*output.ExitError](err); ok {
 		if exit.Err != nil {
@@ -57,6 +61,16 @@ func (t Tree) Run(ctx context.Context, args []string, out, errs io.Writer) int {
 		return 2
 	}
 	return 1
+}
+
+// mayBeRefusal reports whether a wrong password may have caused an error. A wrong digest password shows only as NoAuth, and
+// the cause of an error that was printed already is not known.
+func mayBeRefusal(err error) bool {
+	if exit, ok := errors.AsType[*output.ExitError](err); ok && exit.Err != nil {
+		err = exit.Err
+	}
+	code := output.CodeOf(err)
+	return code == output.AuthFailed || code == output.NoAuth || errors.Is(err, output.ErrFailed)
 }
 
 // withConfigKeyNames rewords a command's error with Keeper's key names, if the command was given a Keeper configuration.

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/cmdutil/output"
@@ -22,16 +23,18 @@ import (
 const AuthEnvVar = "TROUPE_AUTH"
 
 // AuthFlags are the flags --auth and --auth-file, which take credentials as scheme:credential. A password on the
-// command line is visible to other users, so it can also come from a file, the environment or a prompt.
+// command line is visible to other users while the process starts, so it can also come from a file, the environment or a prompt.
 type AuthFlags struct {
 	Credentials []string
 	file        string
+	fileFlag    *pflag.Flag // carries the FailureHint; nil if no command has these flags
 }
 
 // Bind adds the flags to a command. The string argument is help text that says what the credentials are for.
 func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
 	cmd.Flags().StringArrayVar(&a.Credentials, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
 	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with credentials in the format of --auth, one per line; or set $"+AuthEnvVar)
+	a.fileFlag = cmd.Flags().Lookup("auth-file")
 }
 
 // Read returns the credentials. It prompts at the terminal for missing passwords.
@@ -55,6 +58,7 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 			fmt.Fprintf(errs, "warning: the password file is world-readable: run chmod o= %s\n", a.file)
 		}
 		all = append(all, more...)
+		a.noteTrailingSpace(more)
 	}
 	for i, one := range all {
 		_, name, _ := strings.Cut(one, ":")
@@ -68,6 +72,26 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 		all[i] = one + ":" + password
 	}
 	return all, nil
+}
+
+const hintAnnotation = "failure-hint"
+
+// noteTrailingSpace prepares the FailureHint for a password that ends in a space, which an editor does not show.
+func (a *AuthFlags) noteTrailingSpace(credentials []string) {
+	for _, one := range credentials {
+		if password := passwordOf(one); a.fileFlag != nil && password != strings.TrimRightFunc(password, unicode.IsSpace) {
+			hint := fmt.Sprintf("the password of %s in %s ends in a space, which counts as part of it", withoutPassword(one), a.file)
+			a.fileFlag.Annotations = map[string][]string{hintAnnotation: {hint}}
+		}
+	}
+}
+
+// FailureHint returns what may be wrong with the credentials that a command has read, or "".
+func FailureHint(cmd *cobra.Command) string {
+	if flag := cmd.Flags().Lookup("auth-file"); flag != nil {
+		return strings.Join(flag.Annotations[hintAnnotation], "")
+	}
+	return ""
 }
 
 // These limits apply to --auth-file, which may name a device or the wrong file by mistake.

@@ -92,6 +92,7 @@ func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 // that do not come from a regular file, such as those from a prompt or a pipe, are taken from the earlier Identity.
 func (f *Flags) Reload(earlier *Identity) (*Identity, error) {
 	again := *f
+	again.fileFlag = nil // it belongs to the command's goroutine
 	if info, err := os.Stat(f.file); f.file == "" || err == nil && !info.Mode().IsRegular() {
 		again.AuthFlags = AuthFlags{Credentials: earlier.Auth}
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 	"syscall"
 	"time"
@@ -22,6 +23,15 @@ var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: "
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.
 func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, addrs []string) (health.Report, error) {
+	r, _, err := FetchHealthAndReporter(ctx, settings, addrs)
+	return r, err
+}
+
+// othersGrace is how long the other servers may take after the leader, if only their answers tell their addresses.
+const othersGrace = 500 * time.Millisecond
+
+// FetchHealthAndReporter is FetchHealth, and also returns the address that has given the report.
+func FetchHealthAndReporter(ctx context.Context, settings func(host string) *tls.Config, addrs []string) (health.Report, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, HealthTimeout)
 	defer cancel()
 	reports, errs := make([]health.Report, len(addrs)), make([]error, len(addrs))
@@ -29,8 +39,11 @@ func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, ad
 	for i, addr := range addrs {
 		all.Go(func() {
 			reports[i], errs[i] = askHealth(ctx, settings, addr)
-			if errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy {
-				cancel() // the leader has answered, so stop the other requests
+			switch isLeader := errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy; {
+			case isLeader && reports[i].HidesAddresses():
+				time.AfterFunc(othersGrace, cancel)
+			case isLeader:
+				cancel() // the other answers are not needed
 			}
 		})
 	}
@@ -42,9 +55,15 @@ func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, ad
 		}
 	}
 	if best < 0 {
-		return health.Report{}, errors.Join(append(errs, errors.New("no server has reported the ensemble's health"))...)
+		return health.Report{}, "", errors.Join(append(errs, errors.New("no server has reported the ensemble's health"))...)
 	}
-	return reports[best], nil
+	for i, r := range reports {
+		if errs[i] == nil {
+			host, _, _ := net.SplitHostPort(addrs[i]) // cannot fail: the address has been dialed
+			reports[best].RevealAddress(r.ReportedBy, host, addrs[i])
+		}
+	}
+	return reports[best], addrs[best], nil
 }
 
 func rank(r health.Report) int {

@@ -97,7 +97,7 @@ func (t *Target) dialMember(ctx context.Context, m health.Member) (*remote.Admin
 			address = joinedClientAddress(MemberConfig(line, t.Config), t.ID)
 		}
 	}
-	if t.LocalConfig() != nil && address != "" {
+	if address != "" && (t.LocalConfig() != nil || len(t.ID.Auth) == 0 && t.ID.TLS == nil) {
 		if local := socketConfigAt(ctx, &remote.Identity{TLS: t.ProbeTLS()}, address); local != nil {
 			admin, err = t.ID.LocalAdminClient(ctx, local)
 		}
@@ -126,7 +126,8 @@ func (t *Target) noteFailover(to string) {
 func (t *Target) HasOwnAdmin() bool { return t.LocalConfig() != nil || t.adminURL != "" }
 
 // OwnAdmin returns a client of the selected server's admin API. With --server, it asks all listed servers for their health, and
-// uses the best informed one, preferably the leader.
+// uses the best informed one, preferably the leader. On the server's machine, its user and root go through the local
+// socket, so that they need no credentials.
 func (t *Target) OwnAdmin(ctx context.Context) (*remote.AdminClient, error) {
 	switch {
 	case t.Config != nil:
@@ -134,14 +135,29 @@ func (t *Target) OwnAdmin(ctx context.Context) (*remote.AdminClient, error) {
 	case t.socketConfig != nil:
 		return t.ID.LocalAdminClient(ctx, t.socketConfig)
 	case t.adminURL != "":
-		return t.ID.AdminClientAt(t.adminURL)
+		port, err := t.ID.AdminClientAt(t.adminURL)
+		if err != nil {
+			return nil, err
+		}
+		if socket := t.ownedSocketBehind(ctx, port); socket != nil {
+			port.Close()
+			return socket, nil
+		}
+		return port, nil
 	}
-	r, err := remote.FetchHealth(ctx, t.ID.TLS, t.Servers)
+	r, reporter, err := remote.FetchHealthAndReporter(ctx, t.ID.TLS, t.Servers)
 	if err != nil {
 		return nil, err
 	}
 	if t.need == OneServer && len(t.Servers) > 1 {
 		output.Warnf(t.errs, "%s", oneServerWarning(fmt.Sprint("server ", r.ReportedBy)))
+	}
+	candidates := []string{reporter}
+	if t.need == Ensemble {
+		candidates = append(candidates, t.Servers...)
+	}
+	if socket := t.ownedSocketAt(ctx, candidates); socket != nil {
+		return socket, nil
 	}
 	m, _ := r.Member(r.ReportedBy)
 	if r.Standalone { // a standalone server does not know the address at which clients reach it
@@ -156,6 +172,9 @@ func (t *Target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	if err != nil || u.Port() == "" || membership.IsLoopback(u.Hostname()) && !t.runsHere(m) {
 		return nil, output.Errorf(output.Unreachable,
 			"the admin server of server %d is disabled, or listens on loopback only: run the command on the machine of a member that runs, for example through ssh", m.ID)
+	}
+	if m.Host == health.Hidden {
+		return nil, output.Errorf(output.Unreachable, "the servers do not tell the address of server %d, because they require authentication: add it to --server", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())

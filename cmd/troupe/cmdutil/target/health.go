@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"troupe/actors/admin/monitor"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire"
@@ -31,6 +32,9 @@ func (t *Target) Health(ctx context.Context) (self wire.ServerID, r health.Repor
 		}
 	}
 	if others, failed := remote.FetchHealth(ctx, t.ProbeTLS(), addrs); failed == nil && others.LeaderID != wire.Nobody {
+		for _, m := range r.Members {
+			others.RevealAddress(m.ID, m.Host, m.ClientAddress)
+		}
 		return self, others, nil
 	}
 	if t.Config != nil {
@@ -73,6 +77,9 @@ func (t *Target) healthOfOthers(ctx context.Context) (health.Report, error) {
 	}
 	if err == nil && (r.Standalone || !t.Config.List().Lists(r.ReportedBy)) {
 		return health.Report{}, errors.New("the server that answers is not a member")
+	}
+	for _, s := range t.Config.Servers {
+		r.RevealAddress(s.ID, s.Host, monitor.ClientAddress(t.Config, s))
 	}
 	return r, err
 }

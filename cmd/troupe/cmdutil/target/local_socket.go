@@ -3,13 +3,16 @@ package target
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/daemon"
@@ -44,6 +47,9 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 	values := parseConf(conf)
 	cfg, err := config.LoadPartial("")
 	isItsPort := values["clientPort"] == port || values["secureClientPort"] == port
+	if _, isShown := values["dataDir"]; !isShown && isItsPort { // the server requires authentication
+		values["dataDir"], values["dataLogDir"] = announcedDirs(ctx, address)
+	}
 	if err != nil || !filepath.IsAbs(values["dataDir"]) || !isItsPort {
 		return nil
 	}
@@ -58,6 +64,70 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 		return nil
 	}
 	return &cfg
+}
+
+// announcedDirs returns the directories, as conf would report them, of the server on this machine that listens at a client
+// address. Only its own user and root learn them.
+func announcedDirs(ctx context.Context, address string) (stateDir, logDir string) {
+	for _, s := range daemon.RunningServers() {
+		if cfg := s.Config(); listensAt(ctx, cfg, address) {
+			if _, err := boundClientPort(ctx, cfg); err == nil { // it fails for a server in another network namespace
+				return cfg.StateDir(), cfg.LogDir()
+			}
+		}
+	}
+	return "", ""
+}
+
+// ownedSocketAt returns the local socket of the first server that runs on this machine at one of the client addresses, if
+// that socket makes this process an administrator. It returns nil if the user has given credentials.
+func (t *Target) ownedSocketAt(ctx context.Context, addresses []string) *remote.AdminClient {
+	if len(t.ID.Auth) > 0 {
+		return nil
+	}
+	for _, address := range addresses {
+		if admin := t.ownedSocket(ctx, socketConfigAt(ctx, t.ID, address)); admin != nil {
+			return admin
+		}
+	}
+	return nil
+}
+
+// ownedSocketBehind is like ownedSocketAt for the server at an admin port.
+func (t *Target) ownedSocketBehind(ctx context.Context, port *remote.AdminClient) *remote.AdminClient {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	u, err := url.Parse(port.URL(""))
+	if err != nil || len(t.ID.Auth) > 0 || !isThisMachine(ctx, u.Hostname()) {
+		return nil
+	}
+	for _, s := range daemon.RunningServers() {
+		cfg := s.Config()
+		if strconv.Itoa(cfg.Admin.Port) != u.Port() {
+			continue
+		}
+		var its struct {
+			Dir string `json:"data_dir"`
+		}
+		_, body, _ := port.GetUnauthenticated(ctx, port.CommandPath("configuration")) // after an error, the body does not parse
+		if json.Unmarshal(body, &its) == nil && its.Dir == cfg.StateDir() {           // servers may have been given the same port
+			return t.ownedSocket(ctx, cfg)
+		}
+	}
+	return nil
+}
+
+// ownedSocket returns nil if cfg is nil, or if this process is neither root nor the server's user.
+func (t *Target) ownedSocket(ctx context.Context, cfg *config.Config) *remote.AdminClient {
+	if cfg == nil {
+		return nil
+	}
+	dir, err := os.Stat(cfg.DataDir)
+	if err != nil || os.Geteuid() != 0 && uint32(os.Geteuid()) != dir.Sys().(*syscall.Stat_t).Uid {
+		return nil
+	}
+	admin, _ := t.ID.LocalAdminClient(ctx, cfg) // without the socket, the caller uses the admin port
+	return admin
 }
 
 // parseConf returns the settings in an answer to the four-letter word conf.

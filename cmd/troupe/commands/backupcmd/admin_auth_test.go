@@ -29,7 +29,8 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	t.Parallel()
 	port := cmdtest.AdminPort(t)
 	s := cmdtest.Foreground(t,
-		cmdtest.JaasLines(t, "admin.serverAddress=127.0.0.1", port, "sessionRequireClientSASLAuth=true", "superUser=super", cmdtest.SuperDigest, "audit.enable=true")...)
+		cmdtest.JaasLines(t, "admin.serverAddress=127.0.0.1", port, "sessionRequireClientSASLAuth=true", "superUser=super", cmdtest.SuperDigest,
+			"audit.enable=true", cmdtest.RootACLDecides)...)
 	login, err := target.SASLLogin(loaded(t, s), true, "sasl:bob:bobsecret")
 	if err != nil {
 		t.Fatal(err)

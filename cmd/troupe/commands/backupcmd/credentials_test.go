@@ -53,7 +53,7 @@ func TestSnapshotDisabled_BlocksAllDataExport(t *testing.T) {
 	t.Parallel()
 	const key = "admin.snapshot.enabled=false"
 	port := cmdtest.AdminPort(t)
-	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, cmdtest.SuperDigest, key)
+	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, cmdtest.SuperDigest, cmdtest.RootACLDecides, key)
 	for _, command := range []string{"snapshot", "transactions?from=1", "znode?path=/"} {
 		for _, auth := range []string{"ip", "digest super:test"} {
 			if status, answer := cmdtest.Ask(t, port, "GET", command, auth, ""); status != 503 || strings.Contains(answer, "data\"") {

@@ -17,7 +17,7 @@ import (
 func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 	t.Parallel()
 	port := cmdtest.AdminPort(t)
-	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, "admin.rateLimiterIntervalInMS=300000")
+	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, cmdtest.RootACLDecides, "admin.rateLimiterIntervalInMS=300000")
 	c := cmdtest.Dial(t, client.Options{Servers: []string{s.Addr}})
 	cmdtest.Create(t, c, "/a", wire.ModePersistent)
 	_, snapshot := cmdtest.Ask(t, port, "GET", "snapshot", "ip", "")
@@ -71,12 +71,12 @@ func TestRestore_MemberRefusesSnapshotOverHTTP(t *testing.T) {
 	port := cmdtest.AdminPort(t)
 	cmdtest.StartEnsemble(t,
 		servers.EnsembleSpec{Servers: 1, Binary: cmdtest.Binary(t),
-			Config: []string{"standaloneEnabled=false", "reconfigEnabled=true", "admin.serverAddress=127.0.0.1", port}})
+			Config: []string{"standaloneEnabled=false", "reconfigEnabled=true", "admin.serverAddress=127.0.0.1", port, cmdtest.RootACLDecides}})
 	if status, answer := cmdtest.Ask(t, port, "POST", "restore", "ip", "ZKSN"); status != 409 || !strings.Contains(answer, "troupe restore") {
 		t.Errorf("got %d %s, want 409 and a pointer to 'troupe restore'", status, answer)
 	}
 	port = cmdtest.AdminPort(t)
-	cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, "admin.restore.enabled=false")
+	cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, cmdtest.RootACLDecides, "admin.restore.enabled=false")
 	if status, answer := cmdtest.Ask(t, port, "POST", "restore", "ip", "ZKSN"); status != 503 || !strings.Contains(answer, `"error" : null`) {
 		t.Errorf("got %d %s, want 503 without a reason", status, answer)
 	}

@@ -1,13 +1,9 @@
 package backupcmd
 
 import (
-	"cmp"
 	"errors"
-	"io"
-	"net"
 	"net/http"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -75,19 +71,14 @@ func adminGet(t *testing.T, s *servers.Server, command string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := net.JoinHostPort(cmp.Or(cfg.Admin.Address, "127.0.0.1"), strconv.Itoa(cfg.Admin.Port))
-	q, err := http.NewRequestWithContext(wait.WithTimeout(t, cmdtest.Timeout), http.MethodGet, "http://"+address+"/commands/"+command, nil)
+	ctx := wait.WithTimeout(t, cmdtest.Timeout)
+	admin, err := target.Of(cfg).OwnAdmin(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	q.Header.Set("Authorization", "ip")
-	r, err := http.DefaultClient.Do(q)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = io.Copy(io.Discard, r.Body)
-	if err := errors.Join(err, r.Body.Close()); err != nil || r.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %s, %v", command, r.Status, err)
+	defer admin.Close()
+	if _, err := admin.Fetch(ctx, http.MethodGet, admin.CommandPath(command)); err != nil {
+		t.Fatalf("%s: %v", command, err)
 	}
 }
 

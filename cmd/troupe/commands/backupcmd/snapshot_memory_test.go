@@ -40,7 +40,8 @@ func writeLarge(w io.Writer, megabytes int) error {
 func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 	const limit, data = "GOMEMLIMIT=100MiB", 150 // the snapshot has 150 MB of data, more than the memory limit
 	port := cmdtest.AdminPort(t)
-	s := cmdtest.StartServer(t, servers.ServerSpec{Binary: cmdtest.Binary(t), Config: []string{"admin.serverAddress=127.0.0.1", port}, Env: []string{limit}})
+	s := cmdtest.StartServer(t, servers.ServerSpec{Binary: cmdtest.Binary(t), Config: []string{"admin.serverAddress=127.0.0.1", port, cmdtest.RootACLDecides},
+		Env: []string{limit}})
 	cmdtest.Create(t, cmdtest.Dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	r, w := io.Pipe()
 	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server refuses the request before the whole snapshot is written

@@ -29,6 +29,8 @@ func WriteConfig(t *testing.T, lines ...string) string {
 const (
 	saslUsers   = `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_super="adminsecret" user_bob="bobsecret"; };`
 	SuperDigest = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // digest of super:test
+	// RootACLDecides lets a test use the admin port without credentials.
+	RootACLDecides = "admin.superUsersOnly=false"
 )
 
 // JaasLines returns the zoo.cfg lines that configure SASL users.

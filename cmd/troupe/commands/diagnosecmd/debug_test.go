@@ -126,7 +126,7 @@ func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
 func TestLogLevel_ChangesAtRunTime(t *testing.T) {
 	t.Parallel()
 	port := cmdtest.AdminPort(t)
-	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port)
+	s := cmdtest.Foreground(t, "admin.serverAddress=127.0.0.1", port, cmdtest.RootACLDecides)
 	cmdtest.Expect(t, 0, "info\n", "log-level", cmdtest.ConfigOf(s))
 	cmdtest.Expect(t, 2, "want trace, debug", "log-level", cmdtest.ConfigOf(s), "--set", "loud")
 	cmdtest.Expect(t, 0, "debug until", "log-level", "--server", s.Addr, "--set", "debug", "--for", "1h")
@@ -149,6 +149,6 @@ func TestLogLevel_ChangesAtRunTime(t *testing.T) {
 	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "setAcl", "/", "world:anyone:r")
 	wantStatus("/debug/pprof/heap", 401)
 	wantStatus("/debug/log", 401)
-	cmdtest.Expect(t, 1, "Not authorized", "log-level", "--server", s.Addr, "--set", "info")
+	cmdtest.Expect(t, 1, "Not authorized", "log-level", "--server", s.Addr, "--auth", "digest:eve:x", "--set", "info")
 	cmdtest.Expect(t, 0, "warn\n", "log-level", cmdtest.ConfigOf(s), "--set", "warn")
 }

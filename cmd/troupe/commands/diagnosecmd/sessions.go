@@ -24,6 +24,9 @@ import (
 
 const sessionsLong = `List the connected sessions of all servers, the busiest first, or end one.
 
+While a user has two passwords, "(old password)" marks the connections that the
+removal of the old one would close. In JSON, old_password names that user.
+
 --owner-of also shows a session that has no connection. A dash is a value that no
 server knows. In JSON it is 0 or empty, and the field unknown lists its name.
 
@@ -63,6 +66,14 @@ func (s *sessionRow) cell(field string, value any) any {
 		return "-"
 	}
 	return value
+}
+
+func (s *sessionRow) usersCell() string {
+	users := slices.Clone(s.Users)
+	if i := slices.Index(users, s.OldPassword); i >= 0 {
+		users[i] += " (old password)"
+	}
+	return cmp.Or(strings.Join(users, ", "), "-")
 }
 
 func newSessions() *cobra.Command {
@@ -174,7 +185,7 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	}
 	table := output.Table{{"SESSION", "SERVER", "ADDRESS", "CLIENT", "USERS", "REQ/S", "WATCHES", "EPHEMERALS", "TIMEOUT"}}
 	for _, s := range r.Sessions {
-		table.Add(s.Session, s.cell("server", int64(s.Server)), s.Remote, s.Client, cmp.Or(strings.Join(s.Users, ", "), "-"),
+		table.Add(s.Session, s.cell("server", int64(s.Server)), s.Remote, s.Client, s.usersCell(),
 			s.cell("requests_per_second", formatRounded(s.Requests)), s.cell("watches", s.Watches), s.cell("ephemerals", s.Ephemerals),
 			s.cell("timeout_ms", time.Duration(s.TimeoutMillis)*time.Millisecond))
 	}

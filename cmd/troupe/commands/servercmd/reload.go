@@ -2,6 +2,7 @@ package servercmd
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -20,6 +21,9 @@ secrets, connection limits, fairness.*, 4lw.commands.whitelist and the threshold
 for slow requests. It lists any other changed settings, which need a restart.
 It also names the users and CAs that were added, removed or changed, including those
 that the server has picked up by itself in the last ten minutes.
+
+The server closes the connections of a user or a password that was removed. While a
+user has two passwords, the output lists the connections that use the old one.
 
 If the configuration has an error, the server keeps its settings, and the exit
 status is 1. Renewed certificates are loaded even then. A quorum
@@ -44,9 +48,21 @@ func newReload() *cobra.Command {
 		for _, change := range answer.CredentialChanges {
 			line += "\n  " + output.EscapeForTerminal(change)
 		}
+		line += describeOldPasswords(answer.OldPasswords)
 		if len(answer.CredentialChanges) == 0 {
 			answer.CredentialChanges = nil // --json omits an empty list
 		}
 		return line, answer, err
 	})
+}
+
+func describeOldPasswords(all []adminapi.OldPasswordConnection) (lines string) {
+	const maxListed = 20
+	for _, c := range all[:min(len(all), maxListed)] {
+		lines += "\n  " + output.EscapeForTerminal(fmt.Sprintf("session %s at %s uses the old password of %q", c.Session, c.Address, c.User))
+	}
+	if len(all) > maxListed {
+		lines += fmt.Sprintf("\n  %d more connections use an old password: 'troupe sessions' lists them", len(all)-maxListed)
+	}
+	return lines
 }

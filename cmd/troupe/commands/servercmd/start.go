@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -147,6 +148,9 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	if s.Console != "" {
 		fmt.Fprintf(out, "The web console is at %s\n", s.Console)
 	}
+	for _, line := range otherPorts(cfg, s.Console != "") {
+		fmt.Fprintln(out, line)
+	}
 	s.PrintWarning(errs)
 	if !noted && importer.HasStaleDataWarningFile(cfg) {
 		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", importer.StaleDataWarning)
@@ -156,13 +160,39 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 
 // listeningAddress describes the address at which a server accepts clients.
 func listeningAddress(cfg *config.Config) string {
-	host, port := cfg.ClientAddress, cfg.ClientPort
 	if cfg.Secure.Only {
-		host, port = cfg.Secure.Address, cfg.Secure.Port
+		return describeBinding(cfg.TLSClientBinding())
 	}
-	address := net.JoinHostPort(membership.HostOrWildcard(host), strconv.Itoa(port))
-	if membership.IsWildcard(host) {
-		return address + " (all interfaces)"
+	return describeBinding(cfg.ClientPortBinding())
+}
+
+// otherPorts describes the listeners that neither listeningAddress nor the console's URL shows.
+func otherPorts(cfg *config.Config, hasAdminPort bool) (lines []string) {
+	add := func(isOpen bool, what string, b config.Binding) {
+		if isOpen && b.Port != 0 {
+			lines = append(lines, what+" listens on "+describeBinding(b))
+		}
 	}
-	return address
+	admin := cfg.AdminBinding()
+	add(hasAdminPort && (membership.IsWildcard(admin.Address) || len(admin.Hosts) > 1), "The admin server", admin)
+	add(!cfg.Secure.Only, "The TLS client port", cfg.TLSClientBinding())
+	add(cfg.Exporter.Enabled && cfg.Exporter.Plain, "The metrics port", cfg.PrometheusBinding(cfg.Exporter.Port))
+	add(cfg.Exporter.Enabled && cfg.Exporter.HTTPS != nil, "The HTTPS metrics port", cfg.PrometheusBinding(cfg.Exporter.HTTPSPort))
+	return lines
+}
+
+func describeBinding(b config.Binding) string {
+	hosts := b.Hosts
+	if len(hosts) == 0 {
+		hosts = []string{b.Address}
+	}
+	var all []string
+	for _, host := range hosts {
+		address := net.JoinHostPort(membership.HostOrWildcard(host), strconv.Itoa(b.Port))
+		if membership.IsWildcard(host) {
+			address += " (all interfaces)"
+		}
+		all = append(all, address)
+	}
+	return strings.Join(all, " and ")
 }

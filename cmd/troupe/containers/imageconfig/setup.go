@@ -128,7 +128,7 @@ func Read(e Environment) (*Setup, error) {
 			s.warnOfKeptFiles()
 		}
 	}
-	s.warnIneffective(e.Variables)
+	s.warnIneffective(v, e.Variables)
 	return s, v.err()
 }
 

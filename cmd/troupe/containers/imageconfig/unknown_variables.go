@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"troupe/actors/config"
 )
 
 // knownVariables lists the ZOO_* environment variables that Read recognizes. Other ZOO_* variables cause a warning.
@@ -38,17 +40,25 @@ var processVariables = strings.Fields(`ZOO_MY_ID ZOO_SERVER_ID ZOO_DATA_DIR ZOO_
 	ZOO_HEAP_SIZE ZOO_DATADIR_AUTOCREATE_DISABLE
 	ZOO_ENABLE_AUTH ZOO_SERVER_USERS ZOO_SERVER_PASSWORDS ZOO_CLIENT_USER ZOO_CLIENT_PASSWORD ZOO_SERVER_OLD_USERS ZOO_SERVER_OLD_PASSWORDS`)
 
-// warnIneffective warns about the variables that are meant for a ZooKeeper server, but have no effect.
-func (s *Setup) warnIneffective(environment []string) {
+// restrictingVariables are those without which the server may admit more clients, peers or callers than its operator wants.
+var restrictingVariables = strings.Fields(`ZOO_ENABLE_AUTH ZOO_ENABLE_QUORUM_AUTH ZOO_TLS_CLIENT_ENABLE ZOO_TLS_CLIENT_AUTH ZOO_TLS_QUORUM_ENABLE
+	ZOO_ADMINSERVER_ENABLED ZOO_ENABLE_ADMIN_SERVER ZOO_ADMIN_SERVER_ADDRESS ZOO_ADMIN_SUPER_USERS_ONLY ZOO_4LW_COMMANDS_WHITELIST TROUPE_QUORUM_SECRET`)
+
+// warnIneffective warns about the variables that are meant for a ZooKeeper server, but have no effect. It refuses the
+// misspellings of those that restrict access.
+func (s *Setup) warnIneffective(v *variables, environment []string) {
 	var otherImages, overridden []string
 	for _, pair := range environment {
 		name, value, _ := strings.Cut(pair, "=")
 		isKnown := slices.Contains(knownVariables, strings.TrimSuffix(name, "_FILE")) || slices.Contains(knownVariables, name) ||
 			strings.HasPrefix(name, extraKeyPrefix)
+		meant := config.Suggest(name, restrictingVariables)
 		switch {
 		case value == "", serviceVariablePattern.MatchString(pair), slices.Contains(processVariables, strings.TrimSuffix(name, "_FILE")), name == "ZOO_LOG_FILE":
 		case isKnown:
 			overridden = append(overridden, name)
+		case meant != "" && v.get(meant) != value:
+			v.refuse("%s is unknown; did you mean %s? That variable restricts access, so correct or remove this one", name, meant)
 		case name == "ZOO_LOG4J_PROP":
 			s.warn("%s has no effect: set ZOO_LOG_LEVEL", name)
 		case name == "JMXPORT":

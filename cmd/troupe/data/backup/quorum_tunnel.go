@@ -15,7 +15,7 @@ import (
 	"troupe/cmd/troupe/cmdutil/remote"
 )
 
-// useQuorumPort directs later requests through the server's quorum port, for a server whose admin port is unreachable.
+// useQuorumPort directs later requests through the server's quorum port.
 func (s *backupSource) useQuorumPort() error {
 	security, err := quorumSecurity(s.cfg)
 	if err != nil {
@@ -35,10 +35,14 @@ func (s *backupSource) useQuorumPort() error {
 	s.certificate = nil
 	s.usesClientCert = false
 	s.usesKerberos = false
-	if len(secretsOf(s.cfg)) > 0 {
+	if len(secretsOf(s.cfg)) > 0 || hasEncryptedQuorumPort(s.cfg) {
 		s.auth = "ip"
 	}
 	return nil
+}
+
+func hasEncryptedQuorumPort(cfg *config.Config) bool {
+	return cfg.QuorumTLS != nil || len(cfg.QuorumSecret) > 0
 }
 
 // quorumSecurity returns the credentials with which the server of a configuration authenticates to its peers.

@@ -70,6 +70,9 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 			r = derived
 		}
 	}
+	for _, s := range states {
+		r.RevealAddress(s.ID, s.Host, "")
+	}
 	for i := range r.Members {
 		for _, s := range states {
 			if m := &r.Members[i]; m.ID == s.ID && m.Version == "" {

@@ -150,7 +150,8 @@ func (e *Ensemble) runsAt(ctx context.Context, s membership.Server) bool {
 	its, err := e.askMemberHealth(ctx, s)
 	return err == nil && its.ReportedBy == s.ID && slices.ContainsFunc(its.Members, func(m health.Member) bool {
 		peer, isMember := e.member(m.ID)
-		return isMember && m.ID != s.ID && slices.Contains(clientAddresses(e.withClientPort(peer)), m.ClientAddress)
+		mayBeSame := m.Host == health.Hidden || slices.Contains(clientAddresses(e.withClientPort(peer)), m.ClientAddress)
+		return isMember && m.ID != s.ID && mayBeSame
 	})
 }
 

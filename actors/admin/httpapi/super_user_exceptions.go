@@ -1,0 +1,32 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"troupe/actors/admin/access"
+	"troupe/actors/config"
+	"troupe/actors/data/tree/responder"
+)
+
+// The default of admin.superUsersOnly has exceptions, in which the root's ACL decides. They are uses that need no super
+// user, and whose callers gain nothing. An explicit admin.superUsersOnly=true has none.
+
+// leftToRootACL lets the console of a developer's server end sessions. Nobody could log in to it as a super user, and only
+// the users of this machine reach it.
+func leftToRootACL(c *config.Config, d *responder.TreeStats) []access.Right {
+	if c.Admin.SuperUsersOnlyIsSet || c.ExposesAdminPort() || c.HasUsers() || d.HasPrivateZnodes {
+		return nil
+	}
+	return []access.Right{access.RightEndSession}
+}
+
+type otherWayKey struct{}
+
+// withOtherWay marks a request whose caller could get the same result without the admin server: a backup that the quorum
+// port has admitted could replicate the data, and anybody may send a whitelisted four-letter word to the client port.
+func withOtherWay(r *http.Request) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), otherWayKey{}, true))
+}
+
+func hasOtherWay(r *http.Request) bool { return r.Context().Value(otherWayKey{}) != nil }
