@@ -16,9 +16,9 @@ func followKeys(c *Config) []Key {
 			"for a live migration: the quorum addresses of the running Apache ZooKeeper ensemble, such as old1:2888,old2:2888,old3:2888. "+
 				"This server replicates that ensemble's data, and the ZooKeeper leader keeps ordering all writes until you run `troupe takeover`", parseFollow),
 		supportedKey("trustCopiedData", "false",
-			"whether this server serves the data that it has copied so far in an unfinished live migration. "+
-				"Set it only if the Apache ZooKeeper ensemble was lost before the cutover, and remove it after one start",
-			oneTimeOverride(&c.TrustCopied, "the server serves data from an unfinished migration, although the old ensemble may still be running")),
+			"whether this server serves doubtful data of Apache ZooKeeper: those of a live migration whose old ensemble was lost before the cutover, "+
+				"a snapshot without its transaction log, or files with a digest mismatch. Remove it after one start",
+			oneTimeOverride(&c.TrustCopied, "the server serves ZooKeeper's data even if they are incomplete, or the old ensemble is still running")),
 	}
 }
 

@@ -10,15 +10,23 @@ import (
 // IsUnused reports whether the files are those of a server that has never had a client: there is no log, and no snapshot has
 // a znode of a user. The name snapshot.0 alone does not prove that, since an operator may have given it to a backup.
 func (f *Files) IsUnused() bool {
-	return len(f.logs) == 0 && !slices.ContainsFunc(f.snapshots, func(s file) bool {
-		if s.zxid != 0 {
-			return true
-		}
-		var finder userZnodeFinder
-		l := &loadState{files: f, progress: func(Progress) {}, txnReplay: newReplay(&finder)}
-		_, err := l.read(s) // Load reports the error
-		return err != nil || finder.found
-	})
+	return len(f.logs) == 0 && !slices.ContainsFunc(f.snapshots, func(s file) bool { return s.zxid != 0 || f.mayHaveUserZnode(s) })
+}
+
+// MayHaveWrites reports whether a client has changed the tree, or damage could hide that. Sessions do not count.
+func (f *Files) MayHaveWrites() bool {
+	hasWrite := func(log file) bool {
+		found, err := hasTxn(log.path, (*Txn).isClientWrite)
+		return found || err != nil
+	}
+	return slices.ContainsFunc(f.logs, hasWrite) || slices.ContainsFunc(f.snapshots, f.mayHaveUserZnode)
+}
+
+func (f *Files) mayHaveUserZnode(s file) bool {
+	var finder userZnodeFinder
+	l := &loadState{files: f, progress: func(Progress) {}, txnReplay: newReplay(&finder)}
+	_, err := l.read(s) // Load reports the error
+	return err != nil || finder.found
 }
 
 // userZnodeFinder is a Tree for reading a snapshot, which keeps nothing.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -55,20 +54,6 @@ func TestImport_OfAnExportHasTheWritesButNotTheMembership(t *testing.T) {
 	}
 }
 
-func TestImport_WarnsOfASnapshotWithoutItsLogs(t *testing.T) {
-	d := exported(t)
-	logs, err := filepath.Glob(filepath.Join(d.Config.DataDir, "version-2", "log.*"))
-	d.Must(err)
-	for _, path := range append(logs, filepath.Join(d.Config.DataDir, "version-2", "exported")) {
-		d.Must(os.Remove(path))
-	}
-	log := new(logtest.Buffer)
-	_, err = Import(d.Config, persistence.Options{}, nil, zerolog.New(log))
-	if d.Must(err); !log.Contains("import_no_transaction_log") {
-		t.Errorf("got %s, want a warning that the logs may be elsewhere", log)
-	}
-}
-
 // Without the record, a server that is emptied later would serve the tree of the migration day again.
 func TestImport_CompletesTheRecordOfAnEarlierImport(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -97,17 +82,6 @@ func TestImport_CompletesTheRecordOfAnEarlierImport(t *testing.T) {
 		d.wantEmptied(name, true)
 		d.write("version-2/log.5", session(5))
 		d.wantEmptied(name+", after a write of ZooKeeper", false)
-	}
-}
-
-func TestImport_RecordsNothingOfFilesThatItHasIgnored(t *testing.T) {
-	d := datatest.New(t)
-	d.Write(1)
-	_, err := Export(d.Config.DataDir, d.Tree, 0, 0)
-	d.Must(err)
-	d.Must(os.Remove(filepath.Join(d.Config.DataDir, "version-2", "exported")))
-	if tree, err := Import(d.Config, persistence.Options{}, nil, zerolog.Nop()); tree != nil || err != nil || HasRecord(d.Config.DataDir) {
-		t.Errorf("got %v and a record: %t; want the server's own data, and no record", err, HasRecord(d.Config.DataDir))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"troupe/actors/config"
 	"troupe/persistence"
 	"troupe/persistence/zookeeper"
+	"troupe/wire"
 )
 
 // CheckNoWritesSinceExport returns an error if this server's data was exported into its data directory, and an Apache
@@ -24,11 +25,17 @@ func CheckNoWritesSinceExport(cfg *config.Config, o persistence.Options) error {
 	if err != nil || later == "" {
 		return err
 	}
-	ownDirs := cfg.StateDir()
-	if cfg.LogDir() != ownDirs {
-		ownDirs += " and " + cfg.LogDir()
-	}
 	return fmt.Errorf("the export is out of date, because Apache ZooKeeper has run since then: "+
 		"the ZooKeeper log %s has writes after zxid %v, which this server lacks. "+
-		"To keep ZooKeeper's data, move %s away. To discard those writes, move the ZooKeeper log away", later, since, ownDirs)
+		"To keep ZooKeeper's data, move %s away. To discard those writes, move the ZooKeeper log away", later, since, joinDirs(cfg.StateDir(), cfg.LogDir()))
+}
+
+// CheckHasExport returns an error if a server whose data end at a zxid has never imported an export beside them, and cannot
+// have written it either.
+func CheckHasExport(cfg *config.Config, o persistence.Options, last wire.Zxid) error {
+	files, err := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
+	if err != nil || files == nil || files.ExportedZxid <= last || HasStaleDataWarningFile(cfg) {
+		return nil // Import has judged unreadable files
+	}
+	return errNeverImported(cfg)
 }

@@ -22,7 +22,7 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, events *event.Bus, 
 		return nil, err
 	}
 	if tree == nil {
-		return Open(cfg, o, events, log)
+		return openOwn(cfg, o, events, log)
 	}
 	store, _, err := persistence.OpenStore(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
@@ -38,6 +38,18 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, events *event.Bus, 
 		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
+}
+
+// openOwn is Open for a server that has found nothing to import.
+func openOwn(cfg *config.Config, o persistence.Options, events *event.Bus, log zerolog.Logger) (*Data, error) {
+	d, err := Open(cfg, o, events, log)
+	if err != nil {
+		return nil, err
+	}
+	if err := importer.CheckHasExport(cfg, o, max(LogEnd(d.Log()), d.Tree.AppliedZxid())); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return d, nil
 }
 
 // checkImported verifies that an imported tree matches the checkpoint that was written from it.

@@ -37,7 +37,7 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "version-2", "snapshot."+zxid), []byte(body), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	copied := start(t, 1, func(c *config.Config) { c.DataDir, c.DataLogDir = dir, dir })[0]
+	copied := start(t, 1, func(c *config.Config) { c.DataDir, c.DataLogDir, c.TrustCopied = dir, dir, true })[0]
 	if data, _, err := connect(t, copied).Get(t.Context(), "/n299", false); err != nil || string(data) != "data" {
 		t.Errorf("the last znode written before the snapshot = %q, %v; want \"data\"", data, err)
 	}

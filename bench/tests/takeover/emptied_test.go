@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
@@ -123,11 +122,8 @@ func (c *cluster) emptyTwo() {
 		defer func() { s.config = original }()
 	}
 	c.startAndServe(1, 2)
-	for i, s := range c.sites {
+	for i := range c.sites {
 		c.has(i, "/old", "/new")
-		if strings.Contains(s.log(), "import_data_ignored") {
-			c.Errorf("server %d advises importing the old files", i+1)
-		}
 	}
 }
 

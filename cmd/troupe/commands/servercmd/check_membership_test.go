@@ -135,7 +135,7 @@ func TestCheck_AnnouncesHowStandaloneZooKeeperFilesAreCompared(t *testing.T) {
 		require.NoError(t, os.CopyFS(filepath.Join(dir, "version-2"), os.DirFS("../../data/backup/testdata/format1/version-2")))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "myid"), []byte("1"), 0o600))
 		file := filepath.Join(dir, "zoo.cfg")
-		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ndataDir="+dir+"\n"+c.members), 0o600))
+		require.NoError(t, os.WriteFile(file, []byte(cmdtest.ClientPort(t)+"\ntrustCopiedData=true\ndataDir="+dir+"\n"+c.members), 0o600))
 		cfg, err := config.LoadPartial(file)
 		require.NoError(t, err)
 		var out strings.Builder

@@ -73,6 +73,8 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	if err != nil {
 		return err
 	}
+	trusting := *cfg
+	trusting.TrustCopied = true // a comparison is how an operator judges doubtful files
 	var tree *znode.Tree
 	if standing.HasData {
 		var s *logreplay.OfflineData
@@ -81,7 +83,7 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 			tree = s.Tree
 		}
 		err = errors.Join(err, datadir.ReturnToOwner(cfg))
-	} else if tree, _, err = importer.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
+	} else if tree, _, err = importer.CheckImport(&trusting, persistence.Options{}, o.Log); err == nil && tree == nil {
 		err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
 	}
 	if err != nil {
