@@ -291,20 +291,22 @@ func listen(t *testing.T, answer string) string {
 
 // A former member with another quorum secret rejects the health check, so only its client port can tell.
 func TestRecover_RefusesWhileAFormerMemberLeads(t *testing.T) {
-	for mode, c := range map[string]struct{ refusal, says string }{
-		"leader":  {refusal: "still has a leader, says server 2"},
-		"unknown": {says: "does not say whether it has a leader"},
+	for name, c := range map[string]struct{ srvr, refusal string }{
+		"leader":    {srvr: "Zxid: 0x1\nMode: leader\n", refusal: "still has a leader, says server 2"},
+		"follower":  {srvr: "Zxid: 0x1\nMode: follower\n", refusal: "still has a leader, says server 2"},
+		"no answer": {refusal: "does not say whether it has a leader"},
+		"no leader": {srvr: "This ZooKeeper instance is not currently serving requests\n"},
 	} {
-		t.Run(mode, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			d := build(t, steps{memberOf(1, 2)})
-			_, clientPort, _ := net.SplitHostPort(listen(t, "Zxid: 0x1\nMode: "+mode+"\n"))
+			_, clientPort, _ := net.SplitHostPort(listen(t, c.srvr))
 			line := "server.2=" + listen(t, "") + ":12:participant;" + clientPort + "\n"
 			d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: line + d.Lines(1)}))
 			run, out := command(d)
 			datatest.WantError(t, run.Recover(t.Context()), c.refusal)
 			held, err := persistence.InspectDataDirs(d.Config.DataDir, d.Config.DataLogDir, persistence.Options{})
 			d.Must(err)
-			if isRecovered := held.ImportedZxid != 0; isRecovered != (c.refusal == "") || !strings.Contains(out.String(), c.says) {
+			if isRecovered := held.ImportedZxid != 0; isRecovered != (c.refusal == "") {
 				t.Errorf("recovered: %t, with the output %q; want %+v", isRecovered, out, c)
 			}
 		})

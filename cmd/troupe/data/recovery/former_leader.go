@@ -28,7 +28,7 @@ const (
 	noLeader     answer = iota // it is down, has no leader, or belongs to another ensemble
 	hasLeader                  // it serves the former ensemble
 	hasSuccessor               // it serves after a recovery or a restore, and the new zoo.cfg does not list it
-	unclear                    // its quorum port is open, but rejects this server
+	unclear                    // its quorum port is open, but it hangs or rejects this server
 )
 
 // checkNoLeader returns an error if a server of the former ensemble has a leader. It also asks at the new addresses,
@@ -61,16 +61,18 @@ func (c *Command) checkNoLeader(ctx context.Context, d *disk, clusterID string) 
 			"To join that ensemble, move this server's data aside. For an independent one, add --copy", servers[i].ID, servers[i].QuorumAddress())
 	}
 	if i := slices.Index(answers, unclear); i >= 0 {
-		fmt.Fprintf(c.Errs, "warning: a process listens at %s, but does not say whether it has a leader: make sure that the former ensemble is stopped\n",
-			servers[i].QuorumAddress())
+		return fmt.Errorf("a process listens at %s, but does not say whether it has a leader, so the former ensemble may still serve. "+
+			"If that server is starting, repeat the command. Otherwise stop it, or power its machine off. "+
+			"If the address now belongs to another service, block it on this machine while the command runs", servers[i].QuorumAddress())
 	}
 	return ctx.Err()
 }
 
+// ask gives each step its own timeout, since a process that hangs would otherwise pass for one that is down.
 func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.Server, clusterID string) answer {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	if h, err := client.Health(ctx, s.QuorumAddress()); err == nil && h != nil {
+	healthCtx, cancelHealth := context.WithTimeout(ctx, askTimeout)
+	defer cancelHealth()
+	if h, err := client.Health(healthCtx, s.QuorumAddress()); err == nil && h != nil {
 		if h.Serving && h.ClusterID == clusterID {
 			return hasLeader
 		}
@@ -83,6 +85,8 @@ func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.
 		}
 		return noLeader
 	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
 	conn, err := client.Resolver().Dial(ctx, s.FirstQuorumAddress())
 	if err != nil {
 		return noLeader
@@ -94,8 +98,11 @@ func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.
 		return unclear
 	}
 	text, _ := probe.Exchange(ctx, conn, []byte("srvr"), 64<<10) // without an answer, it stays unclear
-	if strings.Contains(string(text), "\nMode: leader\n") {
+	switch status := string(text); {
+	case strings.Contains(status, "\nMode: leader\n"), strings.Contains(status, "\nMode: follower\n"):
 		return hasLeader
+	case probe.RefusalOf(status) == probe.NotServing:
+		return noLeader
 	}
 	return unclear
 }
