@@ -103,8 +103,10 @@ func (t termination) decide() (preStopAction, string) {
 		return stop, "the other voters are a quorum"
 	case t.health.Voters == 1 && standbys > 0:
 		return actionLeave, "it is the only voter"
-	case t.halfGraceElapsed:
+	case t.halfGraceElapsed && len(voters)+standbys > 1:
 		return actionLeave, "the other voters are still not a quorum"
+	case t.halfGraceElapsed: // a single voter would acknowledge writes that are on one disk
+		return actionWait, "the ensemble will be unavailable when the grace period ends, until this pod has restarted: bring the other voters back"
 	case len(voters) > t.health.Voters/2:
 		return actionWait, "the other voters are not connected to each other"
 	}

@@ -69,7 +69,9 @@ func TestPreStop_VoterStopsOnlyIfAQuorumRemains(t *testing.T) {
 			t.health.Members[0].Unlinked = []wire.ServerID{3}
 		}, actionWait},
 		{"a voter is down", 3, "Vvv", "u1r", nil, actionWait},
-		{"a voter stays down", 3, "Vvv", "u1r", func(t *termination) { t.halfGraceElapsed = true }, actionLeave},
+		{"a voter stays down, and one would remain", 3, "Vvv", "u1r", func(t *termination) { t.halfGraceElapsed = true }, actionWait},
+		{"a voter stays down, and there is a standby", 4, "Vvvo", "u1rr", func(t *termination) { t.halfGraceElapsed = true }, actionLeave},
+		{"two of five voters stay down", 5, "VvvvV", "u1rru", func(t *termination) { t.halfGraceElapsed = true }, actionLeave},
 		{"a voter's pod is gone, and the report is stale", 3, "vvv", "m1r", nil, actionWait},
 		{"a voter's new pod is not ready, and the report is stale", 3, "vvv", "u1r", nil, actionWait},
 		{"another pod was deleted earlier", 3, "vvv", "01r", nil, actionWait},
