@@ -12,6 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/data/backup/s3"
 	"troupe/persistence/wal"
 	"troupe/wire"
@@ -132,6 +137,27 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
 		}
 	}
+}
+
+func TestRestore_RefusesATreeWithAnotherDigest(t *testing.T) {
+	dir, m := sampleBackup(t)
+	m.Logs[0].Digest = "1234"
+	require.NoError(t, m.store(dirStorage(dir)))
+	restore := func(at wire.Zxid, accepts bool) error {
+		cfg := config.Default()
+		cfg.DataDir = t.TempDir()
+		cfg.DataLogDir = cfg.DataDir
+		_, err := Restore(&cfg, &Store{storage: dirStorage(dir), AcceptDigestMismatch: accepts}, RecoveryTarget{Zxid: at}, false, zerolog.Nop())
+		if err != nil && datadir.HasDatabases(cfg.StateDir()) {
+			t.Error("a refused restore has stored data")
+		}
+		return err
+	}
+	if err := restore(0, false); err == nil || !strings.Contains(err.Error(), "--accept-data-loss") {
+		t.Errorf("got %v, want a refusal that names the flag", err)
+	}
+	require.NoError(t, restore(9, false))
+	require.NoError(t, restore(0, true))
 }
 
 // openHook is a storage that calls a function before it opens a file.

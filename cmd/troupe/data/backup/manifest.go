@@ -99,6 +99,7 @@ type Manifest struct {
 	version        string // the storage's version (ETag) of this manifest, for storage.publish
 	readErr        error  // why the timeline cannot be used; nil if it can
 	fallbackErr    error  // set if a restore fell back from a damaged snapshot to an earlier one
+	digestErr      error  // why the last rebuild does not have the recorded digest
 }
 
 // FileEntry is the name, size and checksum of a file in a backup.

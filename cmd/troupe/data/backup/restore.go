@@ -42,8 +42,7 @@ type RestoreResult struct {
 	// DigestVerified means that the restored tree has the digest that a server reported for this zxid. Digests are
 	// recorded only for the last zxid of each backup file.
 	DigestVerified bool
-	// DigestMismatch is set if the tree's digest differs from the recorded one. The tree is restored anyway, because no
-	// better copy may exist.
+	// DigestMismatch is set if the tree's digest differs from the recorded one. That needs Store.AcceptDigestMismatch.
 	DigestMismatch error
 	// UndoDir is the directory from which another Restore brings the previous data back; "" if there is none.
 	UndoDir string
@@ -85,7 +84,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	if _, err := datadir.FinishRestoreActivation(cfg); err != nil {
 		return nil, err
 	}
-	target := identityOnDisk(cfg)
+	target, acceptsMismatch := identityOnDisk(cfg), from.AcceptDigestMismatch
 	from, err = from.selectSource(target, at)
 	if err != nil { // fail fast: reading the existing data may take long
 		return nil, err
@@ -103,6 +102,9 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	}
 	rebuilt, err := r.read(at)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.refuseDigestMismatch(acceptsMismatch); err != nil {
 		return nil, err
 	}
 	rebuilt.Time = r.done.Time
@@ -134,6 +136,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 // be read, a backup of another ensemble is refused.
 func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logger) (_ *RestoreResult, err error) {
 	defer from.Progress.Stop()
+	acceptsMismatch := from.AcceptDigestMismatch
 	var target *targetIdentity
 	if cfg != nil {
 		target = identityOnDisk(cfg)
@@ -157,7 +160,15 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 	}
 	r.done.Zxid, r.done.Znodes = rebuilt.Zxid, rebuilt.Restorer.TreeAt(rebuilt.Zxid).Counts().Nodes
 	r.done.Discarded = r.countDiscarded(rebuilt.Zxid)
-	return &r.done, errors.Join(r.done.DigestMismatch, r.checkReplaceable(rebuilt, true))
+	return &r.done, errors.Join(r.refuseDigestMismatch(acceptsMismatch), r.checkReplaceable(rebuilt, true))
+}
+
+func (r *restoreRun) refuseDigestMismatch(isAccepted bool) error {
+	if r.done.DigestMismatch == nil || isAccepted {
+		return nil
+	}
+	return fmt.Errorf("%w. 'troupe backup verify' finds the last state that matches: restore that with --zxid, "+
+		"or add --accept-data-loss to restore this one all the same", r.done.DigestMismatch)
 }
 
 // selectSource returns the timeline to restore, or s itself if it holds a server's data.
@@ -222,7 +233,8 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *importer.RestoredTree, er
 	}
 	tree := rebuilt.Restorer.TreeAt(rebuilt.Zxid)
 	r.done.Digest = digestOf(tree)
-	r.done.DigestVerified, r.done.DigestMismatch = m.checkDigest(from, tree)
+	r.done.DigestVerified, _ = m.checkDigest(from, tree)
+	r.done.DigestMismatch = m.digestErr
 	rebuilt.MaxClientSeenZxid = wire.Zxid(max(m.Zxid, from.newestZxid)) // clients may come from any timeline
 	rebuilt.AcceptedEpoch = r.epoch(m)
 	return rebuilt, nil
@@ -242,6 +254,8 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *importer.RestoredTree, ma
 	}
 	tree := restorer.TreeAt(wire.Zxid(s.Zxid))
 	made = s.lastWriteTime()
+	m.digestErr = nil
+	m.noteDigest(dir, tree)
 	for i := range m.Logs {
 		l := &m.Logs[i]
 		if !l.overlaps(Zxid(tree.AppliedZxid()), z) {
@@ -260,6 +274,7 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *importer.RestoredTree, ma
 		if err != nil {
 			return nil, made, err
 		}
+		m.noteDigest(dir, tree)
 	}
 	done = &importer.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid),
 		MembershipVersion: znode.MembershipVersion(m.Membership)}
@@ -268,6 +283,13 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *importer.RestoredTree, ma
 		done.Membership, done.MembershipVersion = list, version
 	}
 	return done, made, nil
+}
+
+// noteDigest keeps the result of the latest comparison. A point within a file has no digest, and is as good as the file's start.
+func (m *Manifest) noteDigest(dir storage, tree *znode.Tree) {
+	if matches, err := m.checkDigest(dir, tree); matches || err != nil {
+		m.digestErr = err
+	}
 }
 
 // loadBase loads the latest snapshot from which the logs reach a zxid. If that snapshot is damaged, it falls back to an
@@ -302,5 +324,9 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 // remains that of the backup, so a server with newer data still wins an election.
 func (r *restoreRun) epoch(m *Manifest) wire.Epoch {
 	since := max(0, int64(time.Since(m.Time)/time.Second))
-	return max(wire.Zxid(max(m.Zxid, r.from.newestZxid)).Epoch()+wire.Epoch(since)+1, r.existingData.epoch)
+	return max(wire.Zxid(max(m.Zxid, r.from.newestZxid)).Epoch()+wire.Epoch(since)+epochMargin, r.existingData.epoch)
 }
+
+// epochMargin outruns a few recoveries since the backup: see restore.EpochAfterRecovery. A client that has seen a later
+// epoch than the restored one would be refused, instead of learning that its session has ended.
+const epochMargin = 1 << 15

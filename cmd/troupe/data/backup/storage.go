@@ -57,6 +57,9 @@ var errConflict = errors.New("another backup to the same location finished while
 
 // Store is a backup's directory or bucket. It is not safe for concurrent use.
 type Store struct {
+	// AcceptDigestMismatch lets Restore store a tree that differs from the one that the server had.
+	AcceptDigestMismatch bool
+
 	storage
 	// Progress shows how much is read and written; it may be nil.
 	Progress *progress.Meter
