@@ -38,7 +38,13 @@ type Hold struct {
 // Hold returns the hold with which the server starts, or nil if it may dial all members.
 func (s Start) Hold() *Hold {
 	hasServed := len(s.Last.Servers) > 0 || len(s.LastFile.Servers) > 0 // a restore keeps only LastFile
-	if s.SelfManaged || !hasServed || s.keepsLastFile() {
+	if !hasServed {
+		return nil
+	}
+	if s.SelfManaged {
+		return s.holdUntilDiscovered()
+	}
+	if s.keepsLastFile() {
 		return nil
 	}
 	h := &Hold{facts: s.Facts, members: s.Logged}
@@ -55,6 +61,20 @@ func (s Start) Hold() *Hold {
 	return h
 }
 
+// holdUntilDiscovered returns the hold of a self-managed server. Its File comes from the disk too, so it proves nothing.
+// Members that have all moved are held as well, and find each other at the addresses in ensemble.servers.
+func (s Start) holdUntilDiscovered() *Hold {
+	h := &Hold{facts: s.Facts}
+	for _, l := range append([]Membership{s.File, s.Logged}, s.Pending...) {
+		h.held = append(h.held, l.Servers...)
+	}
+	h.members.Servers = h.held
+	if !slices.ContainsFunc(h.held, func(o Server) bool { return o.ID != s.Self }) {
+		return nil
+	}
+	return h
+}
+
 // keepsLastFile reports whether the file still has all the lines with which the server has last served. A single line names
 // no peer, and so proves nothing.
 func (s Start) keepsLastFile() bool {
@@ -64,6 +84,9 @@ func (s Start) keepsLastFile() bool {
 func (l Membership) sharesMachineWith(other Membership) bool {
 	return slices.ContainsFunc(other.Servers, l.hasMachineOf)
 }
+
+// IsSelfManaged reports whether ensemble.servers, and not the server.N lines, must name a member.
+func (h *Hold) IsSelfManaged() bool { return h.facts.SelfManaged }
 
 // Forbids reports whether the server must not dial host:port, or several of these separated by "|". h may be nil.
 func (h *Hold) Forbids(address string) bool {
@@ -77,9 +100,10 @@ func (h *Hold) ForbidsPeerIn(l Membership) bool {
 }
 
 // EndsWithCallFrom reports whether a caller that dials the given members counts this server among those in the log. The
-// original ensemble never calls a copy, and copies do not call each other.
+// original ensemble never calls a copy, and copies do not call each other. Self-managed ones do, so their discovery
+// requests say whether they are held.
 func (h *Hold) EndsWithCallFrom(listing Membership) bool {
-	return listing.Lists(h.facts.Self) && h.members.sharesMachineWith(listing)
+	return !h.facts.SelfManaged && listing.Lists(h.facts.Self) && h.members.sharesMachineWith(listing)
 }
 
 // Machine is what a server can find out without a packet to a member.
@@ -87,11 +111,18 @@ type Machine struct {
 	Lookup          func(host string) []netip.Addr // returns none if it fails
 	HasIP           func(netip.Addr) bool
 	ListensOnAllIPs bool // quorumListenOnAllIPs
+
+	// The next fields are those of a self-managed server.
+	Advertised Membership        // ensemble.address, if it is set
+	Seeds      func() Membership // resolves ensemble.servers; returns none if it fails
 }
 
 // EndsOn reports whether the file has another name for a member, or the server listens at a member's address. So an
 // ensemble also comes up if all its servers start with a hold. Ports count, since a copy may share its original's host.
 func (h *Hold) EndsOn(m Machine) bool {
+	if h.facts.SelfManaged {
+		return h.isDiscoveredOn(m)
+	}
 	members := m.resolve(h.members)
 	if own, _ := h.facts.File.Server(h.facts.Self); m.ListensOnAllIPs || own.HasWildcard() {
 		for _, s := range members.Servers {
@@ -102,6 +133,23 @@ func (h *Hold) EndsOn(m Machine) bool {
 		}
 	}
 	return members.sharesMachineWith(m.resolve(h.facts.File))
+}
+
+// isDiscoveredOn reports whether a self-managed server is at a member's address, or its ensemble.servers names a member.
+func (h *Hold) isDiscoveredOn(m Machine) bool {
+	if h.members.sharesMachineWith(m.Advertised) {
+		return true
+	}
+	isLocal := func(s Server) bool {
+		ip, err := netip.ParseAddr(s.Host)
+		return err == nil && m.HasIP(ip)
+	}
+	own, _ := h.facts.File.Server(h.facts.Self)
+	if len(m.Advertised.Servers) == 0 && slices.ContainsFunc(m.resolve(Membership{Servers: []Server{own}}).Servers, isLocal) {
+		return true
+	}
+	named := Membership{Servers: slices.Concat(m.Advertised.Servers, m.Seeds().Servers)}
+	return h.members.sharesMachineWith(named) || m.resolve(h.members).sharesMachineWith(m.resolve(named))
 }
 
 // resolve returns a partial line for each IP address of each server, and for each name that does not resolve.

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 )
 
@@ -94,7 +95,7 @@ func TestHold_ForbidsOnlyTheLoggedMembersOfAPossibleCopy(t *testing.T) {
 		"it has served":           {Start{Last: logged}, "1=x 2=y", true},
 		"it was restored":         {Start{LastFile: logged}, "1=x 2=y", true},
 		"it has never served":     {Start{}, "1=x 2=y", false},
-		"it is self-managed":      {Start{Last: logged, Facts: Facts{SelfManaged: true}}, "1=x 2=y", false},
+		"it is self-managed":      {Start{Last: logged, Facts: Facts{SelfManaged: true}}, "1=a 2=b 3=c", true},
 		"the file names a member": {Start{Last: logged}, "1=x 2=y 3=c", false},
 	} {
 		c.start.Self = 1
@@ -104,5 +105,33 @@ func TestHold_ForbidsOnlyTheLoggedMembersOfAPossibleCopy(t *testing.T) {
 		if b, y := hold.Forbids("b:2888"), hold.Forbids("y:2888"); b != c.holds || y {
 			t.Errorf("%s: forbids b: %t, and y: %t; want %t, and false", name, b, y, c.holds)
 		}
+	}
+}
+
+func TestHold_OfASelfManagedServerEndsAmongItsMembers(t *testing.T) {
+	stored := at(t, "1=10.0.0.1 2=10.0.0.2 3=10.0.0.3")
+	hold := Start{Last: stored, Facts: Facts{Self: 1, SelfManaged: true, File: stored}}.Hold()
+	for name, c := range map[string]struct {
+		ip, seeds string
+		ends      bool
+	}{
+		"a copy":                           {ip: "10.9.0.1", seeds: "1=10.9.0.1 2=10.9.0.2"},
+		"a member that has moved":          {ip: "10.9.0.1", seeds: "1=10.9.0.1 2=10.0.0.2", ends: true},
+		"another name for a member":        {ip: "10.9.0.1", seeds: "2=second", ends: true},
+		"a member whose seeds are retired": {ip: "10.0.0.1", seeds: "7=10.0.0.7", ends: true},
+	} {
+		m := Machine{
+			HasIP: func(ip netip.Addr) bool { return ip.String() == c.ip },
+			Seeds: func() Membership { return at(t, c.seeds) },
+			Lookup: func(host string) []netip.Addr {
+				return []netip.Addr{netip.MustParseAddr(strings.Replace(host, "second", "10.0.0.2", 1))}
+			},
+		}
+		if ends := hold.EndsOn(m); ends != c.ends {
+			t.Errorf("%s: the hold ends: %t, want %t", name, ends, c.ends)
+		}
+	}
+	if hold.EndsWithCallFrom(stored) {
+		t.Error("the link of another copy ends the hold")
 	}
 }

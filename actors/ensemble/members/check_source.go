@@ -23,7 +23,14 @@ type SourceReport struct {
 // CheckSource compares the file of an ensemble's member with its verified data.
 func CheckSource(cfg *config.Config, data logreplay.VerifyResult) (r SourceReport, err error) {
 	if cfg.Gather.Enabled() {
-		return SourceReport{Source: health.SourceAutopilot}, nil
+		r.Source = health.SourceAutopilot
+		names := resolver.New(resolver.Options{NameServer: cfg.Gather.DNS})
+		defer names.Close()
+		stored := cfg.List()
+		if holdAtStart(membership.Start{Last: stored, Facts: membership.Facts{Self: cfg.MyID, SelfManaged: true, File: stored}}, cfg, names) != nil {
+			r.Warnings = []string{errSelfManagedDialHeld.Error()}
+		}
+		return r, nil
 	}
 	f := membership.Facts{Self: cfg.MyID, File: cfg.List(), Logged: data.Membership, Version: data.MembershipVersion}
 	isKnown := len(data.NotVerified) == 0

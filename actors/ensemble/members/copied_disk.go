@@ -23,6 +23,9 @@ var errDialHeld = errors.New("this server does not dial the stored members until
 	"if the ensemble has moved, stop all servers, run 'troupe ensemble recover' on each, and start them. For a test system, add --copy. " +
 	"After an earlier recovery, add --again")
 
+var errSelfManagedDialHeld = errors.New("this server does not dial the stored members until one calls, because its ensemble.servers " +
+	"names none of them: if only this member has moved, add another member there. For a test system, see 'troupe help membership'")
+
 // dialHold carries out a membership.Hold, and implements link.DialHold.
 type dialHold struct {
 	current atomic.Pointer[membership.Hold] // nil if the server may dial all members
@@ -44,6 +47,11 @@ func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.C
 	local, _ := net.InterfaceAddrs()
 	return hold.EndsOn(membership.Machine{
 		ListensOnAllIPs: cfg.QuorumListenOnAllIPs,
+		Advertised:      serversAt(cfg.Gather.Own),
+		Seeds: func() membership.Membership {
+			seeds, _ := names.ResolveSeeds(ctx, cfg.Gather.Names)
+			return serversAt(seeds...)
+		},
 		HasIP: func(ip netip.Addr) bool {
 			return ip.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
 				network, isIP := a.(*net.IPNet)
@@ -57,10 +65,21 @@ func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.C
 	})
 }
 
+// serversAt returns a partial line for each valid host:port.
+func serversAt(addresses ...string) (l membership.Membership) {
+	for _, address := range addresses {
+		if s, ok := serverAt(0, address); ok {
+			l.Servers = append(l.Servers, s)
+		}
+	}
+	return l
+}
+
 // watchHold runs while the hold lasts. It repeats the lookups, since DNS may have been down at the start.
 func (a *membersActor) watchHold(hold *membership.Hold) {
 	for ctxtime.Sleep(a.ctx, machineLookupTimeout) == nil {
-		if !a.hold.isActive() || endsOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver()) {
+		haveAllMoved := a.o.Config.Gather.Enabled() && !hold.ForbidsPeerIn(a.active.Load().Membership) // a new member may get an old address
+		if !a.hold.isActive() || haveAllMoved || endsOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver()) {
 			a.hold.current.Store(nil)
 			a.send(&holdEnded{})
 			return
@@ -72,10 +91,13 @@ func (d *dialHold) isActive() bool { return d.current.Load() != nil }
 
 // CheckDial implements link.DialHold.
 func (d *dialHold) CheckDial(address string) error {
-	if d.current.Load().Forbids(address) {
-		return errDialHeld
+	switch hold := d.current.Load(); {
+	case !hold.Forbids(address):
+		return nil
+	case hold.IsSelfManaged():
+		return errSelfManagedDialHeld
 	}
-	return nil
+	return errDialHeld
 }
 
 // OnHello implements link.DialHold.
