@@ -7,6 +7,8 @@ import (
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
+	"troupe/cluster/election"
+	"troupe/cluster/origin"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -105,6 +107,9 @@ func (c *conn) onConnectRequest(q *wire.ConnectRequest) {
 	n.w.o.PlantedBug.alterConnectRequest(q)
 	n.conns = append(n.conns, c)
 	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.serviceLevel() == connection.ServeReadOnly
+	if n.serviceLevel() == connection.ServeNothing && n.elector != nil && origin.ClientShowsData(q.LastZxidSeen) {
+		n.stepElector(election.ClientSawData{})
+	}
 	c.performEffects(c.Connect(q, n.serviceLevel(), c.clock(), nil))
 }
 
@@ -302,7 +307,18 @@ func (c *conn) closeSocket(end *connection.CloseReason) {
 		c.checkDisconnection(end.Reason)
 	}
 	c.node.tracef("client %d: %s", c.client.id, why)
-	c.toClientDo(func() { c.client.onClosed(why) })
+	// An ensemble that has lost a client's writes refuses it, as ZooKeeper does, until an operator restarts the application.
+	needsRestart := false
+	if end != nil && end.Reason == connection.ClientSeenLaterZxid && !c.readOnly {
+		_, isKnown := c.node.tree.Session(c.client.session)
+		needsRestart = !isKnown && c.client.session != 0
+	}
+	c.toClientDo(func() {
+		if needsRestart {
+			c.client.onConnected(0, false)
+		}
+		c.client.onClosed(why)
+	})
 }
 
 // onServerCrash ends the connection because the server has crashed.

@@ -51,6 +51,9 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
+	if n.progress.Phase == peermsg.MigrationHandedOver {
+		n.stepElector(election.TookOver{})
+	}
 	e := f.For(&p)
 	e.LogPosition = n.w.o.PlantedBug.logPosition(&p)
 	e.Slow = e.Slow && n.w.o.PlantedBug != ElectSlowVoters

@@ -9,7 +9,6 @@ import (
 
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/sessions"
-	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -235,7 +234,7 @@ func (w *world) forgetDestroyedWrites() {
 // saveReplacedData keeps a copy of a server's data before the leader's snapshot replaces them, in the cases in which a
 // real server does.
 func (n *node) saveReplacedData() {
-	if n.w.operatorState != nil && n.follower.ReplacedDataCopy() != zab.NoCopy && n.w.o.PlantedBug != DiscardDivergedData {
+	if n.w.operatorState != nil && n.follower.ReplacedData().Cause != "" && n.w.o.PlantedBug != DiscardDivergedData {
 		n.w.quarantined = append(n.w.quarantined, *n.disk)
 	}
 }

@@ -173,7 +173,7 @@ func (n *node) followRemedy() bool {
 			w.moveDataAndRejoin(n, true)
 		}
 	default:
-		awaitsSilent := d.Wait.Cause == origin.SilentWithData || d.Wait.Cause == origin.ImportNeedsAll
+		awaitsSilent := d.Wait.Cause == origin.SilentWithData || d.Wait.Cause == origin.ImportNeedsAll || d.Wait.Cause == origin.ClientSawData
 		if awaitsSilent && w.startOthers() {
 			return true
 		}

@@ -263,7 +263,7 @@ func TestBootstrap_IsBlockedOnlyByDataThatPredateTheCandidate(t *testing.T) {
 	}{
 		"the candidate has entered an epoch":     {inEpoch, []Event{data}, 2, 0},
 		"its empty log is intact":                {peermsg.LogPosition{LogIntact: true}, []Event{data}, 2, 0},
-		"it has imported data":                   {peermsg.LogPosition{LastZxid: wire.MakeZxid(1, 5)}, []Event{data}, 2, 0},
+		"it has imported data":                   {peermsg.LogPosition{LastZxid: wire.MakeZxid(1, 5)}, []Event{data}, 2, 1},
 		"it has a standalone ZooKeeper's data":   {peermsg.LogPosition{LastZxid: 5}, []Event{data}, wire.Nobody, 0},
 		"it is new, and trusted":                 {peermsg.LogPosition{}, []Event{data}, wire.Nobody, 0},
 		"it has lost its log":                    {peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}, []Event{data}, wire.Nobody, 0},
@@ -324,5 +324,38 @@ func TestBootstrap_ServerWithStandaloneDataElectsNoEmptyServer(t *testing.T) {
 	start := StartElection{Config: three, LogPosition: has(0, 5), Stored: origin.Stored{CountsByFile: true}, Ineligible: true}
 	if got, _ := settle(enter(start, notifications{1: looking(1, nothing)})); got != wire.Nobody {
 		t.Errorf("elected %d, want nobody", got)
+	}
+}
+
+func TestBootstrap_WaitsWithoutALimitOnceAClientHasSeenData(t *testing.T) {
+	e, await := empty(t, StartElection{LogPosition: nothing})
+	if w, _ := find[Waiting](e.Step(ClientSawData{}, nil)); w.Cause != origin.ClientSawData {
+		t.Errorf("the elector waits for %+v, want the client's data", w)
+	}
+	if got := elected(e.Step(TimerExpired{await}, nil)); got != wire.Nobody {
+		t.Errorf("elected server %d, want none", got)
+	}
+}
+
+func TestImport_WaitsOnlyForAVoterThatMayHaveLaterFiles(t *testing.T) {
+	files := StartElection{Config: three, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}}
+	e, _ := empty(t, files)
+	if got := elected(e.Step(ZooKeeperProbed{Peer: 3}, nil)); got != wire.Nobody {
+		t.Errorf("beside a silent voter: elected server %d, want none", got)
+	}
+	if got := elected(e.Step(ZooKeeperProbed{Peer: 3, Runs: true}, nil)); got != 2 {
+		t.Errorf("beside ZooKeeper: elected server %d, want 2", got)
+	}
+	e, _ = empty(t, files)
+	if got := elected(e.Step(TookOver{}, nil)); got != 2 {
+		t.Errorf("after a live migration: elected server %d, want 2", got)
+	}
+	backup := files
+	backup.Stored.History = peermsg.EpochHistory{{First: 1, Number: 1}}
+	e = New(2, three)
+	e.Step(PeerConnected{Peer: 1}, nil)
+	e.Step(backup, nil)
+	if got := elected(e.Step(Received{1, looking(2, backup.LogPosition)}, nil)); got != 2 {
+		t.Errorf("after a restore: elected server %d, want 2 at once", got)
 	}
 }

@@ -56,6 +56,15 @@ type (
 		Peer                             wire.ServerID
 		Listening, HasData, HasOlderData bool
 	}
+	// ZooKeeperProbed says whether Apache ZooKeeper runs in the place of a silent voter.
+	ZooKeeperProbed struct {
+		Peer wire.ServerID
+		Runs bool
+	}
+	// ClientSawData says that a client has come for which origin.ClientShowsData holds.
+	ClientSawData struct{}
+	// TookOver says that this server's imported data are those of a live migration, and so end at its cutover.
+	TookOver struct{}
 	// ConfigChanged says that the membership has changed while this server follows or leads.
 	ConfigChanged struct{ Config quorum.Config }
 	// PositionChanged updates this server's log position while it follows or leads.
@@ -103,6 +112,9 @@ func (ConfigChanged) event()       {}
 func (SteppedDown) event()         {}
 func (TimerExpired) event()        {}
 func (PeerProbeResult) event()     {}
+func (ZooKeeperProbed) event()     {}
+func (ClientSawData) event()       {}
+func (TookOver) event()            {}
 func (Send) effect()               {}
 func (Elected) effect()            {}
 func (Waiting) effect()            {}
@@ -190,6 +202,14 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.stored = ev.Stored
 		e.hasServed = ev.HasServed
 		e.wasEmptied = ev.WasEmptied
+	case TookOver:
+		e.tookOver = true
+	case ZooKeeperProbed:
+		s := e.known[ev.Peer]
+		s.RunsZooKeeper = ev.Runs && !s.Answers
+		e.known[ev.Peer] = s
+	case ClientSawData:
+		e.clientSawData = true
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:

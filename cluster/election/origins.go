@@ -14,6 +14,8 @@ type origins struct {
 	hasServed      bool
 	wasEmptied     bool
 	sawOtherVoters bool
+	clientSawData  bool
+	tookOver       bool
 	announced      map[wire.ServerID]origin.Announced // the last handshake of each server
 	known          map[wire.ServerID]origin.Server    // outlives the link, so that a voter's data are not forgotten when it stops
 	waitTimerID    uint64                             // id of the running timer for silent voters; 0 if there is none
@@ -25,8 +27,10 @@ type origins struct {
 // view returns what this server knows now.
 func (e *Elector) view() origin.View {
 	e.known[e.self] = origin.Server{Origin: origin.Of(e.ownNotification.LogPosition, e.stored), Answers: true}
+	// A backup has a history, and ZooKeeper's data have none.
+	hasFiles := e.known[e.self].Kind == origin.Imported && len(e.stored.History) == 0 && !e.tookOver
 	return origin.View{Self: e.self, Config: e.config, Servers: e.known, EnsembleExists: e.wasEmptied || e.sawOtherVoters,
-		HasServed: e.hasServed, Waited: e.waited, LastLoading: e.lastLoading}
+		HasServed: e.hasServed, ClientHasSeenData: e.clientSawData, HasImportedFiles: hasFiles, Waited: e.waited, LastLoading: e.lastLoading}
 }
 
 func (e *Elector) judge(candidate wire.ServerID) origin.Verdict { return e.view().Judge(candidate) }

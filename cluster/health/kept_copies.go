@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -25,6 +26,7 @@ func MergeKeptCopies(a, b []peermsg.KeptCopy) (merged []peermsg.KeptCopy) {
 		}
 		merged[i].Acknowledged = merged[i].Acknowledged || c.Acknowledged
 		merged[i].Deleted = merged[i].Deleted || c.Deleted
+		merged[i].IsUncommittedTail = merged[i].IsUncommittedTail || c.IsUncommittedTail
 	}
 	slices.SortFunc(merged, func(a, b peermsg.KeptCopy) int {
 		return cmp.Or(cmp.Compare(b.KeptAt, a.KeptAt), cmp.Compare(a.Server, b.Server), cmp.Compare(a.Directory, b.Directory))
@@ -39,7 +41,23 @@ func CopiesToWarnOf(copies []peermsg.KeptCopy) []peermsg.KeptCopy {
 	})
 }
 
-// AddKeptCopies warns of the members' copies. quote makes a path one word of a shell command.
+// MarkUncommittedTails marks the longer imports of the servers that still ran ZooKeeper when a majority had been replaced in
+// place. That majority had every committed write, so the rest is what ZooKeeper's leader has proposed without a quorum.
+func MarkUncommittedTails(copies []peermsg.KeptCopy, ranZooKeeper func(wire.ServerID) bool) {
+	for i, c := range copies {
+		if c.Cause == peermsg.CopyLongerImport && c.Zxid.Epoch() == c.EnsembleImportZxid.Epoch() && ranZooKeeper(c.Server) {
+			copies[i].IsUncommittedTail = true
+		}
+	}
+}
+
+// MayHoldLostWrites reports whether a copy may have committed writes that the ensemble lacks. A server whose tree differed
+// had the leader's log.
+func MayHoldLostWrites(c peermsg.KeptCopy) bool {
+	return c.Cause != peermsg.CopyDigestMismatch && !c.IsUncommittedTail
+}
+
+// AddKeptCopies reports the members' copies: as a problem if MayHoldLostWrites, and otherwise as a warning. quote makes a path one word of a shell command.
 func (r *Report) AddKeptCopies(copies []peermsg.KeptCopy, quote func(string) string) {
 	for _, c := range CopiesToWarnOf(copies) {
 		m, isMember := r.Member(c.Server)
@@ -50,10 +68,18 @@ func (r *Report) AddKeptCopies(copies []peermsg.KeptCopy, quote func(string) str
 		for _, other := range r.Members { // the port of another member on the same host may be unknown
 			address = cmp.Or(address, other.ClientAddress)
 		}
-		r.Warnings = append(r.Warnings, fmt.Sprintf("server %d may have data that the ensemble lacks: %s. "+
+		text := fmt.Sprintf("server %d may have data that the ensemble lacks: %s. "+
 			"It keeps them in a copy, which this command on its machine compares with the ensemble: `troupe compare %s %s`. "+
 			"See Quarantine directories in 'troupe help recovery'. Then delete the copy, or run 'troupe ensemble acknowledge'",
-			c.Server, describeCopy(c.CopyContent), quote(c.Directory), quote(cmp.Or(address, "HOST:PORT"))))
+			c.Server, describeCopy(c.CopyContent), quote(c.Directory), quote(cmp.Or(address, "HOST:PORT")))
+		if !MayHoldLostWrites(c) {
+			r.Warnings = append(r.Warnings, text)
+			continue
+		}
+		r.Problems = append(r.Problems, text)
+		if r.Status == Healthy {
+			r.Status = Degraded
+		}
 	}
 }
 

@@ -2,9 +2,11 @@ package health
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -33,14 +35,37 @@ func TestMergeKeptCopies_HasOneReportForEachServerAndDirectory(t *testing.T) {
 	}
 }
 
-func TestAddKeptCopies_WarnsOfAMembersCopyWithItsCauseAndACommand(t *testing.T) {
+func TestAddKeptCopies_ReportsAMembersCopyWithItsCauseAndACommand(t *testing.T) {
 	r := Report{Members: []Member{{ID: 1}, {ID: 2, ClientAddress: "zk2:2181"}}}
 	r.AddKeptCopies([]peermsg.KeptCopy{
 		{Server: 1, Directory: "/a", CopyContent: peermsg.CopyContent{Cause: peermsg.CopyStandalone, Zxid: 5}},
 		{Server: 2, Directory: "/reported-as-lost", CopyContent: peermsg.CopyContent{Cause: peermsg.CopyDiverged}},
 		{Server: 3, Directory: "/of-a-former-member"},
 	}, func(word string) string { return "'" + word + "'" })
-	if len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "standalone up to zxid 0x5") || !strings.Contains(r.Warnings[0], "troupe compare '/a' 'zk2:2181'") {
-		t.Errorf("warnings = %q, want one of /a", r.Warnings)
+	if len(r.Problems) != 1 || !strings.Contains(r.Problems[0], "standalone up to zxid 0x5") || !strings.Contains(r.Problems[0], "troupe compare '/a' 'zk2:2181'") {
+		t.Errorf("problems = %q, want one of /a", r.Problems)
+	}
+}
+
+func TestAddKeptCopies_DegradesTheHealthIfACopyMayHoldCommittedWrites(t *testing.T) {
+	longer := peermsg.CopyContent{Cause: peermsg.CopyLongerImport, Zxid: 0x100000009, EnsembleImportZxid: 0x100000005}
+	laterEpoch := peermsg.CopyContent{Cause: peermsg.CopyLongerImport, Zxid: 0x200000001, EnsembleImportZxid: 0x100000005}
+	for name, c := range map[string]struct {
+		content      peermsg.CopyContent
+		ranZooKeeper bool
+		want         Status
+	}{
+		"later files":                         {content: longer, want: Degraded},
+		"the tail of ZooKeeper's last leader": {content: longer, ranZooKeeper: true, want: Healthy},
+		"ZooKeeper has had another quorum":    {content: laterEpoch, ranZooKeeper: true, want: Degraded},
+		"an unknown history":                  {content: peermsg.CopyContent{Cause: peermsg.CopyUnproven}, want: Degraded},
+		"a wrong tree":                        {content: peermsg.CopyContent{Cause: peermsg.CopyDigestMismatch}, want: Healthy},
+	} {
+		copies := []peermsg.KeptCopy{{Server: 1, CopyContent: c.content}}
+		MarkUncommittedTails(copies, func(wire.ServerID) bool { return c.ranZooKeeper })
+		r := Report{Status: Healthy, Members: []Member{{ID: 1}}}
+		if r.AddKeptCopies(copies, strconv.Quote); r.Status != c.want || len(r.Problems)+len(r.Warnings) != 1 {
+			t.Errorf("%s: got %+v, want %s and one report", name, r, c.want)
+		}
 	}
 }

@@ -28,20 +28,8 @@ type SaveTail struct{ Records []schema.Record }
 
 func (SaveTail) effect() {}
 
-// Copy says whether a learner keeps a copy of the data that a snapshot replaces.
-type Copy uint8
-
-// The need for a copy.
-const (
-	NoCopy         Copy = iota
-	CopyIfPossible      // the snapshot is installed even if there is no room for a copy, so that no operator is needed
-	CopyRequired
-)
-
-// ReplacedDataCopy returns the decision about the snapshot that has begun.
-func (f *Follower) ReplacedDataCopy() Copy { return f.replacedDataCopy }
-
-// ReplacedData describes the copy that ReplacedDataCopy asks for.
+// ReplacedData describes the data that the snapshot which has begun replaces. If they have a Cause, the snapshot must not be
+// installed without a copy of them.
 func (f *Follower) ReplacedData() peermsg.CopyContent { return f.replacedData }
 
 // beforeTruncate saves the records after a zxid. onTruncate has made sure that none is committed.
@@ -81,12 +69,8 @@ func (f *Follower) beforeSnapshot(at wire.Zxid, out []Effect) []Effect {
 		content.Cause = peermsg.CopyDigestMismatch
 	}
 	f.replacedData = content
-	switch {
-	case f.diverged, neverJoined, digestMismatch && f.pos.wasStandalone():
-		f.replacedDataCopy = CopyRequired
+	if f.diverged || neverJoined || digestMismatch && f.pos.wasStandalone() {
 		return out
-	case content.Cause != "":
-		f.replacedDataCopy = CopyIfPossible
 	}
 	return f.saveTail(func(z wire.Zxid) bool { return z <= f.pos.LastZxid && leaders.Find(own.At(z)) != origin.Found }, out)
 }

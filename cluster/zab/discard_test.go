@@ -30,22 +30,22 @@ func TestFollower_KeepsAndReportsWhatASnapshotWouldLose(t *testing.T) {
 	for name, c := range map[string]struct {
 		own     Position
 		leaders peermsg.EpochHistory
-		copy    Copy
+		copy    bool
 		reports bool
 		saved   int
 	}{
 		"it is empty":                      {own: Position{}, leaders: leaders},
 		"it lags":                          {own: member(z(1, 3), z(1, 5)), leaders: leaders},
 		"it has an uncommitted tail":       {own: member(z(1, 4), z(1, 7)), leaders: leaders, saved: 2},
-		"it has committed more":            {own: member(z(1, 6), z(1, 6)), leaders: leaders, copy: CopyRequired, reports: true},
-		"it is older than the history":     {own: member(z(1, 3), z(1, 3)), leaders: peermsg.EpochHistory{{First: 99, Number: 3}}, copy: CopyIfPossible},
+		"it has committed more":            {own: member(z(1, 6), z(1, 6)), leaders: leaders, copy: true, reports: true},
+		"it is older than the history":     {own: member(z(1, 3), z(1, 3)), leaders: peermsg.EpochHistory{{First: 99, Number: 3}}, copy: true},
 		"the leader has no history":        {own: member(z(1, 3), z(1, 3))},
-		"its tree is wrong":                {own: wrongTree, leaders: leaders, copy: CopyIfPossible},
+		"its tree is wrong":                {own: wrongTree, leaders: leaders, copy: true},
 		"a clone that has never run":       {own: standalone(5, original), leaders: leaders},
-		"a clone of an earlier release":    {own: standalone(5, nil), leaders: leaders, copy: CopyRequired},
-		"a clone that has written once":    {own: standalone(5, original.Begin(4, 8)), leaders: leaders, copy: CopyRequired, reports: true},
+		"a clone of an earlier release":    {own: standalone(5, nil), leaders: leaders, copy: true},
+		"a clone that has written once":    {own: standalone(5, original.Begin(4, 8)), leaders: leaders, copy: true, reports: true},
 		"an older standalone ZooKeeper":    {own: imported(9), leaders: leaders},
-		"a later standalone ZooKeeper":     {own: imported(10), leaders: leaders, copy: CopyRequired, reports: true},
+		"a later standalone ZooKeeper":     {own: imported(10), leaders: leaders, copy: true, reports: true},
 		"an unfinished copy of other data": {own: Position{LostLog: true, LastZxid: 20, CommittedZxid: 20}, leaders: leaders},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestFollower_KeepsAndReportsWhatASnapshotWouldLose(t *testing.T) {
 			} {
 				out = f.Step(Received{From: 2, Message: m}, out)
 			}
-			wantEqual(t, "the copy", f.ReplacedDataCopy(), c.copy)
+			wantEqual(t, "the copy", f.ReplacedData().Cause != "", c.copy)
 			wantEffect[LogDiverged](t, out, c.reports)
 			wantEffect[SaveTail](t, out, c.saved > 0)
 			if c.saved > 0 {

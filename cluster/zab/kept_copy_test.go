@@ -60,7 +60,7 @@ func TestFollower_SaysWhyItKeepsACopy(t *testing.T) {
 		"an import with a leader's records": {own: halfSynchronized, elections: 2},
 	} {
 		f, _ := stepTo(c.own, &peermsg.TenureHistory{EpochHistory: after(c.elections)}, &peermsg.SnapshotBegin{})
-		wantEqual(t, name+": a copy is kept", f.ReplacedDataCopy() != NoCopy, c.want.Cause != "")
+		wantEqual(t, name+": a copy is kept", f.ReplacedData().Cause != "", c.want.Cause != "")
 		if c.want.Cause != "" {
 			wantEqual(t, name, f.ReplacedData(), c.want)
 		}

@@ -11,6 +11,8 @@ type KeptCopy struct {
 	CopyContent
 	Acknowledged bool `json:"acknowledged,omitempty"` // an operator has seen the report
 	Deleted      bool `json:"deleted,omitempty"`      // the server no longer has the directory
+	// IsUncommittedTail qualifies CopyLongerImport: see health.MarkUncommittedTails.
+	IsUncommittedTail bool `json:"uncommitted_tail,omitempty"`
 }
 
 // CopyContent says why a copy is kept, and what it has.

@@ -9,6 +9,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/cluster/node"
+	"troupe/wire/peermsg"
 )
 
 var (
@@ -25,8 +26,11 @@ var ensembleMetrics = []Metric{
 		"1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
 			return boolToInt(slices.ContainsFunc(append(s.State.Warnings.All(), s.State.UnavailableReason()), isSplitBrain))
 		}),
-	gauge("lost_writes_unacknowledged", "reports that the ensemble has lost committed writes, until 'troupe ensemble acknowledge' clears them",
-		func(s *Sample) any { return len(node.Unacknowledged(s.State.LostWrites())) }),
+	gauge("lost_writes_unacknowledged", "reports that the ensemble has or may have lost committed writes, until 'troupe ensemble acknowledge' clears them",
+		func(s *Sample) any {
+			copies := slices.DeleteFunc(health.CopiesToWarnOf(s.State.KeptCopies()), func(c peermsg.KeptCopy) bool { return !health.MayHoldLostWrites(c) })
+			return len(node.Unacknowledged(s.State.LostWrites())) + len(copies)
+		}),
 	gauge("fenced", "1 if this server is fenced, because it has yielded to another ensemble or to another process with its id, otherwise 0",
 		func(s *Sample) any {
 			why := s.State.UnavailableReason()

@@ -2,7 +2,7 @@
 // servers which leader this server follows. It lives as long as the peer.
 //
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection, PeerProbeResult,
-//	       ConfigChanged, PositionChanged, SteppedDown--> elector --Elected, Waiting, LeaderLost--> peer
+//	       ZooKeeperProbed, ClientSawData, TookOver, ConfigChanged, PositionChanged, SteppedDown--> elector --Elected, Waiting, LeaderLost--> peer
 //	elector --role.Send--> other servers
 package elector
 
@@ -36,6 +36,12 @@ type (
 	}
 	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
 	PeerProbeResult struct{ election.PeerProbeResult }
+	// ZooKeeperProbed says whether Apache ZooKeeper runs in the place of a silent voter.
+	ZooKeeperProbed election.ZooKeeperProbed
+	// ClientSawData says that a client has come that has seen data.
+	ClientSawData struct{}
+	// TookOver says that this server has seen the cutover of a live migration.
+	TookOver struct{}
 	// ConfigChanged says that a new membership is active.
 	ConfigChanged struct{ Config quorum.Config }
 	// PositionChanged updates this server's log position while it follows or leads.
@@ -94,6 +100,12 @@ func (e *Elector) Receive(c actor.Context) {
 		e.step(c, m.StartElection)
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
+	case *ZooKeeperProbed:
+		e.step(c, election.ZooKeeperProbed(*m))
+	case *ClientSawData:
+		e.step(c, election.ClientSawData{})
+	case *TookOver:
+		e.step(c, election.TookOver{})
 	case *ConfigChanged:
 		e.step(c, election.ConfigChanged{Config: m.Config})
 	case *PositionChanged:

@@ -41,18 +41,16 @@ const progressEvery = 5 * time.Second
 
 // snapshotReceipt is a snapshot transfer in progress. A goroutine stores its chunks.
 type snapshotReceipt struct {
-	zxid           wire.Zxid
-	digest         uint64
-	history        peermsg.EpochHistory
-	runs           peermsg.StandaloneRuns
-	totalBytes     uint64
-	bytesReceived  uint64
-	lastReportAt   time.Time
-	chunks         chan *peermsg.SnapshotChunk
-	replaced       peermsg.CopyContent
-	quarantine     bool // quarantine the current data, which may be the only copy of some writes
-	mustQuarantine bool // fail the transfer if the current data cannot be quarantined
-	complete       bool // the snapshot is complete and must not be aborted; set before the queue closes
+	zxid          wire.Zxid
+	digest        uint64
+	history       peermsg.EpochHistory
+	runs          peermsg.StandaloneRuns
+	totalBytes    uint64
+	bytesReceived uint64
+	lastReportAt  time.Time
+	chunks        chan *peermsg.SnapshotChunk
+	replaced      peermsg.CopyContent // with a Cause, the current data may be the only copy of some writes
+	complete      bool                // the snapshot is complete and must not be aborted; set before the queue closes
 }
 
 // onTransferBegin starts the goroutine that stores a snapshot.
@@ -63,8 +61,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
 	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(),
-		runs: f.zab.LeaderRuns(), quarantine: f.zab.ReplacedDataCopy() != zab.NoCopy, mustQuarantine: f.zab.ReplacedDataCopy() == zab.CopyRequired,
-		replaced: f.zab.ReplacedData(), chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
+		runs: f.zab.LeaderRuns(), replaced: f.zab.ReplacedData(), chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	c.Send(c.Parent(), &role.TurnAwayClients{}) // no connection survives the restart from the snapshot
 	self := c.Self()
@@ -81,8 +78,8 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 	}
 	in.SetHistory(r.history)
 	in.SetRuns(r.runs)
-	if r.quarantine {
-		if err := f.quarantine(in, r.replaced, r.mustQuarantine); err != nil {
+	if r.replaced.Cause != "" {
+		if err := f.quarantine(in, r.replaced); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			tell(&snapshotStored{err: err})
 			return
@@ -124,23 +121,19 @@ func (f *Follower) onTailSaved(m *txlog.TailSaved) {
 		Msg("dropping uncommitted records that the leader lacks; a copy is in the file troupe/truncated in dataDir")
 }
 
-// quarantine quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure
-// to do so is only logged, so that a corrupt replica can recover without an operator.
-func (f *Follower) quarantine(in IncomingSnapshot, content peermsg.CopyContent, insist bool) error {
+// quarantine quarantines this server's current data before the leader's snapshot replaces it.
+func (f *Follower) quarantine(in IncomingSnapshot, content peermsg.CopyContent) error {
 	switch dir, err := in.KeepReplacedData(content); {
-	case err == nil && content.Cause == peermsg.CopyLongerImport: // ordinary after a crash of ZooKeeper, unlike the other causes
+	case err != nil:
+		return err
+	case content.Cause == peermsg.CopyLongerImport: // ordinary after a crash of ZooKeeper, unlike the other causes
 		event.LongerImportKept.Emit(f.o.Events, f.o.Logger).Str("directory", dir).
 			Stringer("own", content.Zxid).Stringer("leaders", content.EnsembleImportZxid).
 			Msg("keeping a copy of this server's import, which has more writes than the one from which the ensemble has begun")
-	case err == nil:
+	default:
 		event.DataQuarantined.Emit(f.o.Events, f.o.Logger).Str("directory", dir).Str("cause", string(content.Cause)).
 			Msg("keeping a copy of this server's data before the leader's snapshot replaces it, " +
 				"because it may have writes that the ensemble lacks; delete the copy when you no longer need it")
-	case insist:
-		return err
-	default:
-		event.QuarantineFailed.Emit(f.o.Events, f.o.Logger).Err(err).
-			Msg("cannot keep a copy of this server's data; the leader's snapshot replaces the data anyway")
 	}
 	return nil
 }

@@ -42,19 +42,15 @@ func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) 
 	}
 }
 
-// TestStore_KeepsDivergedDataIfQuarantineFails: data from a diverged history or from standalone operation are never replaced without a
-// copy. After a mere digest mismatch they may be.
-func TestStore_KeepsDivergedDataIfQuarantineFails(t *testing.T) {
-	for _, insist := range []bool{true, false} {
-		in := &fakeIncoming{quarantineErr: errors.New("ten folders")}
-		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64, *peermsg.Recovery) (IncomingSnapshot, error) { return in, nil }}}
-		r := &snapshotReceipt{quarantine: true, mustQuarantine: insist, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
-		r.chunks <- &peermsg.SnapshotChunk{Last: true}
-		close(r.chunks)
-		var last snapshotStored
-		f.storeSnapshot(r, func(s *snapshotStored) { last = *s })
-		if (last.err != nil) != insist || (last.finish == nil) != insist {
-			t.Errorf("insist %t: %+v; want an error only when insisting", insist, last)
-		}
+func TestStore_KeepsDoubtfulDataIfQuarantineFails(t *testing.T) {
+	in := &fakeIncoming{quarantineErr: errors.New("ten directories")}
+	f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64, *peermsg.Recovery) (IncomingSnapshot, error) { return in, nil }}}
+	r := &snapshotReceipt{replaced: peermsg.CopyContent{Cause: peermsg.CopyUnproven}, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
+	r.chunks <- &peermsg.SnapshotChunk{Last: true}
+	close(r.chunks)
+	var last snapshotStored
+	f.storeSnapshot(r, func(s *snapshotStored) { last = *s })
+	if last.err == nil || last.finish != nil {
+		t.Errorf("got %+v, want an error", last)
 	}
 }

@@ -3,7 +3,9 @@ package members
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,8 +29,9 @@ const clientProbeStepTimeout = time.Second
 
 // clientPortProber asks the client ports of a member that does not answer on its quorum port.
 type clientPortProber struct {
-	o    Options
-	view *activeView
+	o       Options
+	view    *activeView
+	reports *lostWritesReports
 }
 
 // PeerHasData implements peer.Ensemble.
@@ -54,6 +57,29 @@ func (p *clientPortProber) waitsToImport(ctx context.Context, id wire.ServerID) 
 func (p *clientPortProber) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
 	a, _ := p.probeClientPorts(ctx, id)
 	return a.standalone
+}
+
+// proxyCloseWait is how long a proxy may take to close a connection that it cannot forward.
+const proxyCloseWait = 100 * time.Millisecond
+
+// RunsZooKeeper implements peer.Ensemble. Only ZooKeeper listens at the election port, and it waits for the caller to speak.
+func (p *clientPortProber) RunsZooKeeper(id wire.ServerID) (runs bool) {
+	defer func() { p.reports.ranZooKeeper.Store(id, runs) }()
+	s, listed := p.view.active.Load().Server(id)
+	if !listed || p.view.hold.CheckDial(s.QuorumAddress()) != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), clientProbeStepTimeout)
+	defer cancel()
+	conn, err := p.o.Network.Resolver().Dial(ctx, net.JoinHostPort(s.Host, strconv.Itoa(s.ElectionPort)))
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	if err = conn.SetReadDeadline(time.Now().Add(proxyCloseWait)); err == nil {
+		_, err = conn.Read(make([]byte, 1))
+	}
+	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // probeClientPorts probes a server's client ports, and stops at the first that shows data.

@@ -12,6 +12,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -30,7 +31,12 @@ func (l *lostWritesReports) mergeKeptCopies(reports []peermsg.KeptCopy) {
 	}
 	l.update.Lock()
 	defer l.update.Unlock()
-	l.o.State.SetKeptCopies(health.MergeKeptCopies(l.o.State.KeptCopies(), reports))
+	merged := health.MergeKeptCopies(l.o.State.KeptCopies(), reports)
+	health.MarkUncommittedTails(merged, func(id wire.ServerID) bool {
+		ran, _ := l.ranZooKeeper.Load(id)
+		return ran == true
+	})
+	l.o.State.SetKeptCopies(merged)
 	l.updateWarning()
 }
 
@@ -58,8 +64,9 @@ func (l *lostWritesReports) syncKeptCopies() error {
 		if i < 0 {
 			continue
 		}
-		if known[i].Acknowledged && !note.Acknowledged {
-			note.Acknowledged = true
+		if known[i].Acknowledged && !note.Acknowledged || known[i].IsUncommittedTail && !note.IsUncommittedTail {
+			note.Acknowledged = note.Acknowledged || known[i].Acknowledged
+			note.IsUncommittedTail = note.IsUncommittedTail || known[i].IsUncommittedTail
 			err = errors.Join(err, metadata.WriteCopyNote(note.Directory, note))
 		}
 		known = slices.Delete(known, i, i+1)

@@ -48,6 +48,7 @@ type lostWritesReports struct {
 	store  sync.Mutex
 
 	copyCheckFails atomic.Bool
+	ranZooKeeper   sync.Map // by server id: the last result of RunsZooKeeper before the first election
 }
 
 // loadLostWrites reports the stored losses again.

@@ -16,10 +16,13 @@ import (
 type bootstrapState struct {
 	servesWithoutThisServer map[wire.ServerID]bool // unconnected servers whose stored membership lacks this server
 	probing                 map[wire.ServerID]bool // servers with a client port probe in flight
+	seekingZooKeeper        map[wire.ServerID]bool // servers with an election port probe in flight
+	awaited                 []wire.ServerID        // the silent voters for which the election waits
 }
 
 func newBootstrapState() bootstrapState {
-	return bootstrapState{servesWithoutThisServer: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
+	return bootstrapState{servesWithoutThisServer: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool),
+		seekingZooKeeper: make(map[wire.ServerID]bool)}
 }
 
 // onHello processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
@@ -68,6 +71,7 @@ const clientProbeTimeout = 5 * time.Second
 // probeClientPorts probes the client ports of the voters that have sent no notification, while this server might
 // bootstrap an ensemble. Such a voter may be running standalone with data.
 func (p *Peer) probeClientPorts(c actor.Context) {
+	p.gatherEvidence(c)
 	if !p.mayBootstrap() || p.o.Ensemble == nil || !p.servers().IsVoter(p.o.Self) {
 		return
 	}
@@ -95,5 +99,36 @@ func (p *Peer) onAsked(c actor.Context, m *clientPortProbed) {
 		p.notePeerData(c, m.peer, "")
 	default: // the data may belong to this ensemble, so wait for that server's handshake
 		p.awaitPeer(c, m.peer, false)
+	}
+}
+
+func (p *Peer) onWaiting(c actor.Context, m *elector.Waiting) {
+	p.node.OnWaiting(election.Waiting(*m))
+	p.awaited = nil
+	if m.Cause == origin.SilentVoters {
+		p.awaited = m.Servers
+	}
+	p.gatherEvidence(c)
+}
+
+// gatherEvidence tells the elector what lengthens or ends its wait for the silent voters.
+func (p *Peer) gatherEvidence(c actor.Context) {
+	if p.node.MayBootstrap() && p.o.ClientHasSeenData != nil && p.o.ClientHasSeenData() {
+		c.Send(p.elector, &elector.ClientSawData{})
+	}
+	if p.position.Origin().Kind != origin.Imported {
+		return
+	}
+	if p.o.TookOver {
+		c.Send(p.elector, &elector.TookOver{})
+		return
+	}
+	self := c.Self()
+	root := c.ActorSystem().Root
+	for _, id := range p.awaited {
+		if !p.seekingZooKeeper[id] {
+			p.seekingZooKeeper[id] = true
+			go func() { root.Send(self, &elector.ZooKeeperProbed{Peer: id, Runs: p.o.Ensemble.RunsZooKeeper(id)}) }()
+		}
 	}
 }

@@ -48,6 +48,8 @@ type Ensemble interface {
 	PeerHasData(context.Context, wire.ServerID) (hasData, alone bool)
 	// RunsStandalone probes a server's client port and reports whether it runs standalone, with or without data.
 	RunsStandalone(context.Context, wire.ServerID) bool
+	// RunsZooKeeper reports whether Apache ZooKeeper runs in a member's place. It may block for a second.
+	RunsZooKeeper(wire.ServerID) bool
 	// CheckUnrelatedData returns an error if both this server and the sender of h have data, and their histories are
 	// unrelated.
 	CheckUnrelatedData(h peermsg.Hello) error

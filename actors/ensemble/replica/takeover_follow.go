@@ -85,6 +85,7 @@ func (r *Replica) onCutover(c actor.Context, m *apache.TakeoverDone) {
 	r.forwarder = r.peer
 	r.forwarderHasRole = false
 	r.takenOver = true
+	r.peerOptions.TookOver = true
 	r.known.OldElectionAddresses = r.former.ElectionAddresses
 	r.setMigration(m.Plan.Migration)
 	r.persistMigrationState()

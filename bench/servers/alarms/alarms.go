@@ -19,7 +19,7 @@ import (
 // Codes are the log codes below level error that are alarms.
 var Codes = []string{
 	"disk_repair", "disk_repair_waiting", "metadata_file_discarded", "replica_restarting", "log_diverged",
-	"data_quarantined", "unused_data_quarantined", "quarantine_failed",
+	"data_quarantined", "unused_data_quarantined",
 	"split_brain", "duplicate_id", "cluster_id_mismatch", "restore_conflict", "recovery_conflict", "digest_mismatch",
 	"client_memory_evicted", "descriptors_evicted",
 }

@@ -198,7 +198,7 @@ func TestLostWrites_CopyOfAnEarlierReleaseIsRestored(t *testing.T) {
 }
 
 func warnsOfCopy(h health.Report) bool {
-	return slices.ContainsFunc(h.Warnings, func(w string) bool { return strings.Contains(w, "may have data that the ensemble lacks") })
+	return slices.ContainsFunc(h.Problems, func(w string) bool { return strings.Contains(w, "may have data that the ensemble lacks") })
 }
 
 // giveZooKeeperFiles gives a server the files of a ZooKeeper that has created znodes with the given zxids.
@@ -217,7 +217,7 @@ func (e *ensemble) giveZooKeeperFiles(server int, zxids ...wire.Zxid) {
 	require.NoError(e.T, err)
 }
 
-func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
+func TestImport_LongerImportDegradesTheHealthUntilAcknowledgedOrDeleted(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	shared := wire.MakeZxid(1, 5)
@@ -227,7 +227,7 @@ func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := plan(t, mesh.Spec{})
+			e := plan(t, withShortInitLimit(mesh.Spec{}))
 			e.giveZooKeeperFiles(1, shared)
 			e.giveZooKeeperFiles(2, shared)
 			e.up(1, 2)
@@ -244,7 +244,7 @@ func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 			e.up(0)
 			e.wantEqualTrees()
 			warning := e.awaitMatch(2, fmt.Sprintf("server 1 may have data .* %v, .* %v.*version-2.*`(troupe compare (\\S+) .*)`", further, shared))
-			e.run("troupe ensemble health --wait 1m " + filepath.Join(e.Dir(2), "zoo.cfg"))
+			e.awaitReport(2, "the health is degraded", func(h health.Report) bool { return h.Status == health.Degraded && warnsOfCopy(h) })
 			path := fmt.Sprint("/", further)
 			if out, _ := e.troupe(strings.Fields(warning[1])[1:]...); !strings.Contains(out, fmt.Sprintf("%q: znode: there, and missing", path)) {
 				t.Errorf("%s does not find the further write: %s", warning[1], out)
@@ -272,4 +272,19 @@ func TestImport_LongerImportIsWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestImport_WaitsForTheNewestFiles(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{tick, waiting}}})
+	early, late := wire.MakeZxid(1, 5), wire.MakeZxid(1, 6)
+	e.giveZooKeeperFiles(0, early, late)
+	e.giveZooKeeperFiles(1, early)
+	e.giveZooKeeperFiles(2, early)
+	e.startWithoutWaiting(1, 2)
+	e.awaitCommand(2, "Code: bootstrap_waiting", "status")
+	e.up()
+	e.wantValues("", map[string]string{fmt.Sprint("/", late): "imported"})
+	e.awaitReport(2, "no copy is kept", func(h health.Report) bool { return h.Status == health.Healthy && !warnsOfCopy(h) })
 }

@@ -346,3 +346,27 @@ func TestEnsemble_EmptyServersGetDataThatOneServerImported(t *testing.T) {
 	}
 	c.each(cases)
 }
+
+// The servers are swapped one at a time, the leader last. With initLimit, a wait for that leader would outlast the test.
+func TestEnsemble_SwapDoesNotWaitForAServerThatRunsZooKeeper(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	c := newCluster(t, 3)
+	c.startWithoutWaiting(servers.Apache, 0, 1, 2)
+	c.serve(0, 1, 2)
+	last := c.leader()
+	first, second := (last+1)%3, (last+2)%3
+	swap := func(i int) {
+		c.kill(i)
+		c.sites[i].config = append(slices.Clone(c.sites[i].config), "initLimit=10000")
+		c.startWithoutWaiting(servers.Troupe, i)
+	}
+	swap(first)
+	c.put(second, "/between")
+	swap(second)
+	c.serve(first, second)
+	c.put(first, "/after")
+	swap(last)
+	c.serve(last)
+	c.has(last, "/between", "/after")
+}

@@ -183,7 +183,7 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 	case v.ConnectVerdict == responder.WrongPassword:
 		return c.replySessionExpired(WrongPassword, do)
 	}
-	return c.replySessionExpired(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
+	return c.replySessionExpired(SessionExpired, do)
 }
 
 // revalidate sends a sync through the leader, after which the tree actor validates the client's session again.

@@ -6,7 +6,7 @@ import "troupe/actors/data/tree/responder"
 // quorum may have expired it, and its client would wrongly believe that it still holds its locks.
 func (c *Conn) onVerifiedReadOnly(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
-	case v.ConnectVerdict == responder.ClientAhead || v.ConnectVerdict == responder.ClientAheadNoSession:
+	case v.ConnectVerdict == responder.ClientAhead:
 		return c.stop(closeWithReason(ClientSeenLaterZxid, "zxid", c.connectRequest.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
 	case c.connectRequest.Session != 0 && v.ConnectVerdict != responder.SessionNotFound:
 		return c.stop(closeWithReason(GlobalSessionInReadOnlyMode, "session", c.connectRequest.Session.String()), do)

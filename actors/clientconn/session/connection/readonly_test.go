@@ -27,7 +27,7 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 		{"a new client that has seen a later zxid", 0, responder.ClientAhead, []string{"stop: the client has seen a later zxid than this server"}},
 		{"a session that the tree does not know", 7, responder.SessionNotFound, []string{"admit 7"}},
 		{"the same, and the client has seen a later zxid",
-			7, responder.ClientAheadNoSession, []string{"stop: the client has seen a later zxid than this server"}},
+			7, responder.ClientAhead, []string{"stop: the client has seen a later zxid than this server"}},
 		{"a session of the ensemble", 7, responder.Accepted,
 			[]string{"stop: this server has no leader and is read-only, so it cannot resume a global session"}},
 		{"the same with a wrong password", 7, responder.WrongPassword,

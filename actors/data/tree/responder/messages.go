@@ -173,11 +173,10 @@ type ConnectVerdict int
 
 // The outcomes of a connect request's validation.
 const (
-	Accepted             ConnectVerdict = iota // the client may attach
-	SessionNotFound                            // the session does not exist
-	ClientAhead                                // the client has seen a later zxid than this server has applied
-	ClientAheadNoSession                       // the client is ahead, and its session does not exist
-	WrongPassword                              // the password does not match the session's
+	Accepted        ConnectVerdict = iota // the client may attach
+	SessionNotFound                       // the session does not exist
+	ClientAhead                           // the client has seen a later zxid than this server has applied
+	WrongPassword                         // the password does not match the session's
 )
 
 // Replies to the queries of a leader or follower, and to those of four-letter words.
