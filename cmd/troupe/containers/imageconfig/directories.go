@@ -162,14 +162,10 @@ func (s *Setup) dataDirSetting(dir string) string {
 }
 
 // reportAnonymousData reports data in an anonymous /data, beside the empty dataDir of the user's zoo.cfg. Release 0.6.0 leaves
-// them there if a script writes its file to $ZOO_CONF_DIR. A named or mounted file is more likely a deliberate new start.
+// them there if a script writes its file to $ZOO_CONF_DIR.
 func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, args ...any)) {
 	if !s.keepsZooCfg || e.IsPersistent(officialData) || !e.exists(officialData, troupeFiles, "state*") {
 		return
-	}
-	report := refuse
-	if s.isNamed || e.IsMounted(s.ConfigPath) {
-		report = s.warn
 	}
 	remedy := "copy them to " + s.Config.DataDir
 	if !e.IsPersistent(s.Config.DataDir) {
@@ -179,7 +175,7 @@ func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, ar
 	if s.Config.DataLogDir != s.Config.DataDir { // the command puts the transaction log beside the snapshot
 		remedy += ", and remove dataLogDir from " + s.ConfigPath
 	}
-	report("the data directory %s is empty, but the anonymous volume at %s has data, which only a named volume keeps: %s. "+
+	refuse("the data directory %s is empty, but the anonymous volume at %s has data, which only a named volume keeps: %s. "+
 		"To start with an empty tree, remove the container", s.Config.DataDir, officialData, remedy)
 	s.reportedDirs = append(s.reportedDirs, officialData)
 }

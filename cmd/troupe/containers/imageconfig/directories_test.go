@@ -83,7 +83,7 @@ func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
 		"no named volume":        {volumes: volumes{apart, ""}, refusal: "mount a named volume at /srv/zk"},
 		"the data were copied":   {volumes: volumes{inData + " /srv/zk/troupe/state", "/srv/zk"}},
 		"a first start":          {volumes: volumes{"/data/myid", "/srv/zk"}},
-		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, warning: "the anonymous volume at /data has data"},
+		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, refusal: "the anonymous volume at /data has data"},
 	} {
 		s, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
 		switch {

@@ -2,6 +2,7 @@ package imageconfig
 
 import (
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/actors/data/datadir"
 	"troupe/actors/sys/background"
 	"troupe/cmd/troupe/cmdutil/output"
 )
@@ -23,32 +25,50 @@ const (
 	searchTimeout    = 2 * time.Second
 )
 
-// maxNamedDirs limits the length of the warning.
+// maxNamedDirs limits the length of the message.
 const maxNamedDirs = 5
 
-// warnOfOtherData warns if any volume has a server's data while the data directory is empty. A data directory that is
-// discarded with its container gets the warning at every start, because it is empty only at the first.
-func (s *Setup) warnOfOtherData(e Environment) {
-	dataDir, problem, volumes := s.Config.DataDir, "is empty", e.MountPoints
-	if e.hasData(dataDir) {
-		if e.IsPersistent(dataDir) {
-			return
-		}
-		problem = "is not in a named volume"
+// reportOtherData refuses to start with an empty data directory while any volume has data that may be this server's. The
+// directory troupe says that the user wants that. A data directory that is discarded with its container gets a warning at
+// every later start.
+func (s *Setup) reportOtherData(e Environment, refuse func(format string, args ...any)) {
+	dataDir, volumes := s.Config.DataDir, e.MountPoints
+	isEmpty := !e.hasData(dataDir)
+	switch {
+	case isEmpty && e.exists(dataDir, troupeFiles), !isEmpty && e.IsPersistent(dataDir):
+		return
+	case !isEmpty:
 		volumes = slices.DeleteFunc(slices.Clone(volumes), func(dir string) bool { return !e.IsPersistent(dir) })
 	}
 	others := slices.DeleteFunc(findData(volumes), func(dir string) bool {
 		isOwnLog := e.IsSameFile(dir, s.Config.DataLogDir) && !e.exists(dir, troupeFiles, "state*")
-		return isOwnLog || e.IsSameFile(dir, dataDir) || slices.Contains(s.reportedDirs, dir)
+		return isOwnLog || e.IsSameFile(dir, dataDir) || slices.Contains(s.reportedDirs, dir) || s.isOfAnotherServer(dir)
 	})
+	if len(others) == 0 {
+		return
+	}
 	others = others[:min(len(others), maxNamedDirs)]
 	for i, dir := range others {
 		others[i] = output.EscapeForTerminal(dir)
 	}
-	if len(others) > 0 {
-		s.warn("the data directory %s %s, but there are data in %s, which this server does not use: if they are its data, stop it, and set %s. "+
-			"See Volumes in 'troupe help docker'", dataDir, problem, strings.Join(others, ", "), s.dataDirSetting(others[0]))
+	if isEmpty {
+		refuse("the data directory %s is empty, but there are data in %s: if they are this server's, set %s. "+
+			"To start without them, create the directory %s. See Volumes in 'troupe help docker'",
+			dataDir, strings.Join(others, ", "), s.dataDirSetting(others[0]), s.Config.StateDir())
+		return
 	}
+	s.warn("the data directory %s is not in a named volume, but there are data in %s, which this server does not use: "+
+		"if they are its data, stop it, and set %s. See Volumes in 'troupe help docker'", dataDir, strings.Join(others, ", "), s.dataDirSetting(others[0]))
+}
+
+// isOfAnotherServer recognizes the other members' directories in a volume that they share: by the id, or by the running server.
+func (s *Setup) isOfAnotherServer(dir string) bool {
+	if _, isInUse, _ := datadir.LockHolder(dir); isInUse { // an unreadable lock proves nothing
+		return true
+	}
+	id, err := os.ReadFile(filepath.Join(dir, "myid"))
+	hasOwnID := len(s.Config.OtherServers()) > 0 && !s.Config.Gather.Enabled()
+	return err == nil && hasOwnID && strings.TrimSpace(string(id)) != fmt.Sprint(s.Config.MyID)
 }
 
 // findData returns the data directories in the volumes that answer in time.

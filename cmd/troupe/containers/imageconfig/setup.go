@@ -124,7 +124,7 @@ func Read(e Environment) (*Setup, error) {
 		s.refuseIgnoredData(v, e, refuse)
 		s.refuseSplitBrain(v, e.Variables, refuse)
 		if !e.IgnoresServerID { // the command starts a server, or predicts that
-			s.warnOfOtherData(e)
+			s.reportOtherData(e, refuse)
 			s.warnOfKeptFiles()
 		}
 	}
