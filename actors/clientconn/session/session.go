@@ -22,6 +22,7 @@ import (
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/origin"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 )
@@ -328,6 +329,9 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
 		has = connection.ServeNothing
+	}
+	if has != connection.ServeAll && origin.ClientShowsData(q.LastZxidSeen) {
+		s.o.Metrics.State.ClientHasSeenData.Store(true)
 	}
 	return s.conn.Connect(q, has, time.Now(), do)
 }
