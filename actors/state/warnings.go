@@ -75,7 +75,7 @@ func (w *Warnings) All() (all []health.Reason) {
 
 // ByEffect separates the warnings that make the ensemble degraded, because it loses acknowledged writes, from the others.
 // Another ensemble's misconfiguration is among the others: it must not change this ensemble's health.
-func (w *Warnings) ByEffect() (problems []string, others string) {
+func (w *Warnings) ByEffect() (problems []string, others health.Reason) {
 	w.mu.Lock()
 	rest := Warnings{byServer: maps.Clone(w.byServer)}
 	w.mu.Unlock()
@@ -85,7 +85,7 @@ func (w *Warnings) ByEffect() (problems []string, others string) {
 			delete(rest.byServer, key)
 		}
 	}
-	return problems, rest.String()
+	return problems, rest.Summary()
 }
 
 // Summary returns all warnings in one line, with the code of the first.
@@ -100,9 +100,10 @@ func (w *Warnings) appendTo(r health.Reason) health.Reason {
 		r.Code = cmp.Or(r.Code, warning.Code)
 		switch {
 		case r.Text == "":
-			r.Text = warning.Text
+			warning.Code = r.Code
+			r = warning
 		case !strings.Contains(r.Text, warning.Text):
-			r.Text += ". " + warning.Text
+			r = r.Append(". ", warning)
 		}
 	}
 	return r

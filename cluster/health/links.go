@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 
 	"troupe/wire"
@@ -30,10 +29,18 @@ func (r Report) linkProblems() (problems []string) {
 	for _, m := range r.Members {
 		for _, peer := range m.Unlinked {
 			if m.Voter && m.ID < peer && slices.Contains(voters, peer) {
-				problems = append(problems, fmt.Sprintf("servers %d and %d are not connected to each other, and could not elect a leader together: "+
-					"their logs have the cause, such as a firewall, a certificate or the quorum secret", m.ID, peer))
+				problems = append(problems, unlinkedMessage(m.ID, peer).Text)
 			}
 		}
 	}
 	return problems
+}
+
+func unlinkedMessage(a, b wire.ServerID) Message {
+	return NewMessage("members_unlinked", "servers %d and %d are not connected to each other, and could not elect a leader together: "+
+		"their logs have the cause, such as a firewall, a certificate or the quorum secret", a, b)
+}
+
+func nonMemberMessage(id wire.ServerID) Message {
+	return NewMessage("non_member", "server %d follows the leader, but is not a member: add it with 'troupe ensemble add', or stop it", id)
 }

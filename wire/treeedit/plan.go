@@ -59,14 +59,15 @@ type Kept struct {
 }
 
 // Totals account for the znodes of a subtree. Invariant: once the survey is complete, Found is the sum of Pending, Changed,
-// Vanished, Unknown and all counts in Kept.
+// Already, Vanished, Unknown and all counts in Kept.
 type Totals struct {
 	Found     int            `json:"found"`
 	Ephemeral int            `json:"ephemeral"` // of those that the plan changes
 	Pending   int            `json:"pending"`
 	Changed   int            `json:"changed"`
-	Vanished  int            `json:"vanished"` // deleted by somebody else meanwhile
-	Unknown   int            `json:"unknown"`  // the connection was lost before their replies
+	Already   int            `json:"already,omitempty"` // have the new ACL, and are left alone
+	Vanished  int            `json:"vanished"`          // deleted by somebody else meanwhile
+	Unknown   int            `json:"unknown"`           // the connection was lost before their replies
 	Kept      map[Reason]int `json:"kept"`
 	// Listed has the first kept znodes, without those that only stay for a kept descendant.
 	Listed []Kept `json:"listed,omitempty"`
@@ -116,6 +117,7 @@ type znode struct {
 	czxid, mzxid, pzxid wire.Zxid
 	version, aversion   int32
 	ephemeral           bool
+	hasACL              bool // it has the new ACL already
 	readable            bool // not set with the scope Surveyed
 	allowsChildDeletes  bool
 }
@@ -232,7 +234,8 @@ func (p *Plan) add(r reading) error {
 	if isRoot {
 		p.RootStat = r.stat
 	}
-	if r.kept == "" && !p.deletes() && p.edit.OnReplacedACL != nil {
+	r.hasACL = r.err == nil && !p.deletes() && hasSameEntries(r.acl, p.edit.ACL)
+	if r.kept == "" && !r.hasACL && !p.deletes() && p.edit.OnReplacedACL != nil {
 		p.edit.OnReplacedACL(r.path, r.acl)
 	}
 	r.czxid = r.stat.Czxid
@@ -244,6 +247,14 @@ func (p *Plan) add(r reading) error {
 	p.znodes = append(p.znodes, r.znode)
 	p.Totals.Found++
 	return nil
+}
+
+// hasSameEntries ignores the order of two ACLs, which has no effect.
+func hasSameEntries(a, b []wire.ACL) bool {
+	lacksSome := func(acl, of []wire.ACL) bool {
+		return slices.ContainsFunc(of, func(entry wire.ACL) bool { return !slices.Contains(acl, entry) })
+	}
+	return !lacksSome(a, b) && !lacksSome(b, a)
 }
 
 // checkPermissions follows ZooKeeper: a deletion needs a permission on the parent, and a new ACL one on the znode itself.
@@ -280,13 +291,15 @@ func (p *Plan) decide() {
 		}
 	}
 	for _, z := range p.znodes {
-		switch z.kept {
-		case "":
+		switch {
+		case z.hasACL:
+			p.Totals.Already++
+		case z.kept == "":
 			p.pending = append(p.pending, z)
 			if z.ephemeral {
 				p.Totals.Ephemeral++
 			}
-		case NotEmpty:
+		case z.kept == NotEmpty:
 			p.Totals.Kept[NotEmpty]++
 		default:
 			p.keep(z.path, z.kept)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -15,8 +16,8 @@ var derivedTexts = map[string]string{
 	codeStartedUnclean: "server {server} started; its previous process had crashed or was killed",
 	codeStopped:        "server {server} was stopped",
 	codeUpgraded:       "server {server} runs another release",
-	codeDisconnected:   "the connection to server {server} was lost",
-	codeReconnected:    "server {server} is connected again",
+	codeDisconnected:   "{reporters} lost the connection to server {server}",
+	codeReconnected:    "server {server} is connected again to {reporters}",
 	codeUnavailable:    "server {server} has no leader, and accepts no writes",
 	codeServing:        "server {server} serves clients",
 	codeExpired:        "many sessions expired",
@@ -28,6 +29,7 @@ var causeTexts = map[event.Cause]string{
 	event.CauseLeaderUnreachable: "the previous leader, server {server}, became unreachable",
 	event.CauseLeaderLostQuorum:  "the previous leader, server {server}, lost contact with its quorum",
 	event.CauseLeaderStopped:     "the previous leader, server {server}, was stopped",
+	event.CauseLeaderFailed:      "the previous leader, server {server}, had an internal failure",
 	event.CauseOperator:          "an operator moved the leadership away from server {server}",
 	event.CauseLeaderRemoved:     "the previous leader, server {server}, was removed from the voters",
 	event.CauseSlowDisk:          "the previous leader, server {server}, had a slow disk",
@@ -47,7 +49,7 @@ func sentence(e Event) string {
 	if t := event.Lookup(e.Code); t != nil && text == "" {
 		text = t.Text
 	}
-	return withServer(text, e.Server)
+	return strings.ReplaceAll(withServer(text, e.Server), "{reporters}", quorum.NameServers(e.ReportedBy))
 }
 
 // describe returns an event's Text.

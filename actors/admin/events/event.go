@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
@@ -31,6 +32,8 @@ type Event struct {
 	Text   string        `json:"text"`   // a sentence in English, with the cause and the detail
 	// Detail is the variable part of Text, such as a version or an error.
 	Detail string `json:"detail,omitempty"`
+	// Messages are the Detail of an outage, in the form that the console translates.
+	Messages []health.Message `json:"messages,omitempty"`
 	// Count is the number of occurrences, or of expired sessions, that the event stands for; 0 means one.
 	Count     int       `json:"count,omitempty"`
 	FirstTime time.Time `json:"first_time,omitzero"` // when the first of several occurrences was

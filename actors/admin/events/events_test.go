@@ -63,15 +63,6 @@ func TestMerge_NamesTheCauseOfAnElection(t *testing.T) {
 	}{
 		{"the leader is killed", [][]Event{record(1, followsThree, unreachable, roleEnded(event.CauseOther), leads)}, event.CauseLeaderUnreachable},
 		{"the leader is removed", [][]Event{record(1, followsThree, roleEnded(event.CauseLeaderRemoved), leads)}, event.CauseLeaderRemoved},
-		{"a leader of an earlier release is stopped", [][]Event{
-			record(1, followsThree, roleEnded(event.CauseHandover), leads),
-			record(3, serving(3, 1), event.Event{Type: event.Stopping})}, event.CauseLeaderStopped},
-		{"an operator moves a leader of an earlier release through a third server", [][]Event{
-			record(1, followsThree, roleEnded(event.CauseHandover), leads),
-			record(2, event.Event{Type: event.TransferRequested})}, event.CauseOperator},
-		{"the new leader is of an earlier release", [][]Event{
-			record(1, followsThree, roleEnded(event.CauseHandover), leads),
-			record(2, followsThree, roleEnded(event.CauseLeaderStopped), leads)}, event.CauseLeaderStopped},
 		{"the partitioned leader knows best", [][]Event{
 			record(1, followsThree, unreachable, leads),
 			record(3, serving(3, 1), roleEnded(event.CauseLeaderLostQuorum), leads)}, event.CauseLeaderLostQuorum},
@@ -81,6 +72,34 @@ func TestMerge_NamesTheCauseOfAnElection(t *testing.T) {
 		if len(elections) != 1 || elections[0].Cause != c.want || elections[0].Server != 1 || elections[0].PreviousLeader != 3 {
 			t.Errorf("%s: elections = %+v, want one from server 3 to server 1 with the cause %s", c.name, elections, c.want)
 		}
+	}
+}
+
+func TestMerge_NamesALeadersFailureAndWhoHasLostAConnection(t *testing.T) {
+	lost := func(peer wire.ServerID) event.Event { return event.Event{Type: event.LinkDown, Server: peer} }
+	follower := []event.Event{serving(3, 1), lost(3), roleEnded(event.CauseLeaderUnreachable), serving(1, 2)}
+	var texts []string
+	for _, e := range Merge(record(1, follower...), record(2, follower...), record(3, serving(3, 1), event.Event{Type: event.ActorFailed}, lost(1),
+		roleEnded(event.CauseLeaderLostQuorum), event.Event{Type: event.ReplicaRestarting, Detail: "actor tree"}, serving(1, 2))) {
+		texts = append(texts, e.Text)
+	}
+	for _, want := range []string{"server 3 lost the connection to server 1", "2 lost the connection to server 3",
+		"the previous leader, server 3, had an internal failure (actor tree)"} {
+		if got := strings.Join(texts, "\n"); !strings.Contains(got, want) {
+			t.Errorf("events:\n%s\nwant %q", got, want)
+		}
+	}
+}
+
+func TestMerge_DatesNoEventBeforeItsSince(t *testing.T) {
+	single := Event{Time: start, Kind: event.KindMember, Code: codeDisconnected, Server: 2, ReportedBy: []wire.ServerID{1}}
+	counted := single
+	counted.ReportedBy = []wire.ServerID{3}
+	counted.Count = 3
+	counted.FirstTime = start.Add(2 * time.Second)
+	counted.Time = start.Add(5 * time.Second)
+	if got := Merge([]Event{single}, []Event{counted}); len(got) != 1 || !got[0].FirstTime.Equal(start) || !got[0].Time.Equal(counted.Time) {
+		t.Errorf("events = %+v, want one from the first report to the last", got)
 	}
 }
 

@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
 const (
-	maxDetail = 400 // bytes of a detail, a path or a user name
-	maxUsers  = 8
+	maxDetail   = 400 // bytes of a detail, a path or a user name
+	maxUsers    = 8
+	maxMessages = 4
 	// A mass expiry is at least massExpirySessions within massExpiryWindow.
 	massExpirySessions, massExpiryWindow = 10, 30 * time.Second
 	// outageDelay is how long a server must be without a leader for an event. A normal election is much shorter.
@@ -47,6 +49,7 @@ type Recorder struct {
 type leadershipEnd struct {
 	cause  event.Cause
 	detail string
+	at     time.Time
 }
 
 // NewRecorder returns a recorder that continues an earlier history.
@@ -84,6 +87,9 @@ func (r *Recorder) Record(in event.Event) {
 		r.onServing(in)
 	case event.RoleEnded:
 		r.onRoleEnded(in)
+	case event.ReplicaRestarting:
+		r.onReplicaRestart(in)
+		r.addOnce(e)
 	case event.DigestMismatch:
 		r.onRoleEnded(in)
 		e.Detail = "" // its zxid would keep repetitions from being counted
@@ -142,12 +148,23 @@ func (r *Recorder) onRoleEnded(in event.Event) {
 	if r.leadershipEnded != nil {
 		return
 	}
-	r.leadershipEnded = &leadershipEnd{cause: cmp.Or(in.Cause, event.CauseOther)}
+	r.leadershipEnded = &leadershipEnd{cause: cmp.Or(in.Cause, event.CauseOther), at: in.Time}
 	switch r.leadershipEnded.cause {
 	case event.CauseOther, event.CauseLeaderSuperseded, event.CauseDataDiverged:
 		r.leadershipEnded.detail = in.Detail
 	case event.CauseLeaderUnreachable:
 		r.leadershipEnded.detail = r.linkErrors[r.leader]
+	}
+}
+
+// onReplicaRestart makes a leader's failure the cause of the next election. The others see only that it is unreachable.
+// Its own role may have ended first, while the replica was being stopped.
+func (r *Recorder) onReplicaRestart(in event.Event) {
+	failure := r.latestWithCode(event.ActorFailed.Code)
+	end := r.leadershipEnded
+	endedByFailure := end == nil || failure != nil && !end.at.Before(failure.Time)
+	if r.hasServed && r.leader == r.self && endedByFailure {
+		r.leadershipEnded = &leadershipEnd{cause: event.CauseLeaderFailed, detail: in.Detail}
 	}
 }
 
@@ -196,7 +213,7 @@ func (r *Recorder) onExpiry(e Event) {
 type Observation struct {
 	MembershipVersion wire.Zxid
 	HasLeader         bool
-	LeaderlessReason  string
+	LeaderlessReason  health.Reason
 }
 
 // Observe handles a periodic observation.
@@ -213,7 +230,8 @@ func (r *Recorder) Observe(now time.Time, o Observation) {
 		r.leaderlessSince = now
 	case !r.reportedOutage && now.Sub(r.leaderlessSince) >= outageDelay:
 		r.reportedOutage = true
-		r.add(Event{Time: r.leaderlessSince, Kind: event.KindElection, Code: codeUnavailable, Server: r.self, Detail: o.LeaderlessReason})
+		r.add(Event{Time: r.leaderlessSince, Kind: event.KindElection, Code: codeUnavailable, Server: r.self, Detail: o.LeaderlessReason.Text,
+			Messages: shortenMessages(o.LeaderlessReason)})
 	}
 }
 
@@ -260,6 +278,18 @@ func (r *Recorder) add(e Event) {
 	}
 	r.events = trim(r.events, e.Kind)
 	r.changed = true
+}
+
+func shortenMessages(r health.Reason) []health.Message {
+	all := r.Messages()
+	all = all[:min(len(all), maxMessages)]
+	for i := range all {
+		all[i].Text = shorten(all[i].Text)
+		for j, field := range all[i].Fields {
+			all[i].Fields[j] = shorten(field)
+		}
+	}
+	return all
 }
 
 func shorten(text string) string {

@@ -61,7 +61,7 @@ func appendCounting(history []Event, e Event) (_ []Event, counted bool) {
 		return append(history, e), false
 	}
 	e.Count = earlier.occurrences() + e.occurrences()
-	e.FirstTime = earlier.firstTime()
+	e.FirstTime = slices.MinFunc([]time.Time{earlier.firstTime(), e.firstTime()}, time.Time.Compare) // a clock may be set back
 	e.ReportedBy = union(earlier.ReportedBy, e.ReportedBy)
 	e.Text = describe(e)
 	return append(slices.Delete(history, latest, latest+1), e), true

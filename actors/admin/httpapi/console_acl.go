@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
+	"strconv"
 	"strings"
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // aclFormEntry is an entry of the console's ACL form. With a password, its id is only the user's name.
@@ -19,7 +20,8 @@ type aclFormEntry struct {
 	Password string
 }
 
-// previewACL changes nothing. It responds with the ACL that a form stands for, and says what its user could still do under it.
+// previewACL changes nothing. It responds with the ACL that the server would store for a form, and says what its user
+// could still do under it.
 func (s *consoleService) previewACL(w http.ResponseWriter, r *http.Request, c access.Caller) {
 	var form struct{ ACL []aclFormEntry }
 	if err := json.NewDecoder(r.Body).Decode(&form); err != nil {
@@ -28,7 +30,7 @@ func (s *consoleService) previewACL(w http.ResponseWriter, r *http.Request, c ac
 	}
 	entries, err := s.hashPasswords(form.ACL)
 	if err != nil {
-		writeConsoleError(w, http.StatusBadRequest, "", err.Error())
+		writeConsoleError(w, http.StatusBadRequest, "password", err.Error())
 		return
 	}
 	acl, err := readACL(entries)
@@ -36,12 +38,30 @@ func (s *consoleService) previewACL(w http.ResponseWriter, r *http.Request, c ac
 		writeConsoleError(w, http.StatusBadRequest, "acl", err.Error())
 		return
 	}
-	// skipACL is ignored: the ACL outlives it.
-	keeps := func(perm wire.Perm) bool {
-		grantsToAuthor := func(a wire.ACL) bool { return a.ID.Scheme == "auth" && a.Perms&perm != 0 }
-		return slices.ContainsFunc(acl, grantsToAuthor) || znode.Permitted(acl, perm, c.IDs)
+	acl, code := znode.ResolveACL(acl, c.IDs, s.aclSchemeFlags())
+	if code != wire.OK {
+		writeConsoleError(w, http.StatusBadRequest, strconv.Itoa(int(wire.InvalidACL)), "the ACL is not valid")
+		return
 	}
-	replyJSON(w, http.StatusOK, orderedObject{{"acl", entries}, {"keeps_admin", keeps(wire.PermAdmin)}, {"keeps_read", keeps(wire.PermRead)}})
+	// skipACL is ignored: the ACL outlives it.
+	keeps := func(perm wire.Perm) bool { return znode.Permitted(acl, perm, c.IDs) }
+	replyJSON(w, http.StatusOK, orderedObject{{"acl", showACL(acl, wire.PermAdmin)}, {"keeps_admin", keeps(wire.PermAdmin)},
+		{"keeps_read", keeps(wire.PermRead)}})
+}
+
+// aclSchemeFlags says which schemes this server allows in ACLs, as its records do.
+func (s *backend) aclSchemeFlags() (flags schema.RecordFlags) {
+	c := s.o.Info.Config.WithCurrentCredentials()
+	if c.HasACLScheme("sasl") {
+		flags |= schema.FlagSASL
+	}
+	if c.HasACLScheme("x509") {
+		flags |= schema.FlagX509
+	}
+	if c.Secure.Login.NoDigest {
+		flags |= schema.FlagNoDigestACL
+	}
+	return flags
 }
 
 // hashPasswords gives each entry with a password the id that a client with this password gets.

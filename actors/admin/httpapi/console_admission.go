@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"strings"
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/monitor"
@@ -42,19 +41,9 @@ func (s *consoleService) admitLogin(w http.ResponseWriter, r *http.Request, ids 
 	case err != nil:
 		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
 	case why != "":
-		writeConsoleError(w, http.StatusForbidden, "", why)
+		writeConsoleError(w, http.StatusForbidden, "admission", why)
 	}
 	return err == nil && why == ""
-}
-
-// currentUser returns the name under which the page shows the caller as logged in.
-func (s *consoleService) currentUser(r *http.Request) (user string, known bool) {
-	if l := s.auth.logins.lookup(r); l != nil {
-		return l.user, true
-	}
-	c := s.auth.connectionIdentity(r)
-	isAdmitted := s.accessRules(unavailableTree(), "").AdmissionRefusal(c) == "" // without a login, the root ACL cannot matter
-	return strings.Join(callerNames(c), ", "), c.Authenticated && isAdmitted
 }
 
 // admissionRefusal is access.Rules.AdmissionRefusal. It asks the tree for the root ACL only if that can matter.

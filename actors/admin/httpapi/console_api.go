@@ -1,23 +1,18 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/netip"
 	"strconv"
 	"time"
 
 	"troupe/actors/admin/access"
-	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/config"
 	"troupe/cluster/membership"
 	"troupe/wire"
-	"troupe/wire/client"
-	"troupe/wire/treeedit"
 )
 
 // editTimeout is the timeout of a znode change made in the web console. editSessionTimeout is the timeout of the short-lived
@@ -47,9 +42,12 @@ type consoleService struct {
 	editPool *overload.WorkerPool
 	sizes    *sizeScanner
 	history  *metricsHistory
+	traffic  trafficRecord
+	outcomes editOutcomes
 
 	slowRequestPool *overload.WorkerPool // see commandService.gathering
 	overviews       map[string]*gatherer // by the keys of chartSpans
+	recentCharts    *gatherer            // of the shortest span, without the rest of the overview
 
 	anonymousSearches, authenticatedSearches chan struct{} // semaphores
 
@@ -58,10 +56,12 @@ type consoleService struct {
 }
 
 func newConsoleService(b *backend, origins *originPolicy, auth *authService, relay *relayService, gathering *overload.WorkerPool) *consoleService {
+	auth.logins.self = b.o.Info.Config.MyID
 	s := &consoleService{backend: b, origins: origins, auth: auth, editPool: overload.NewWorkerPool(poolSize),
 		sizes: newSizeScanner(b.o.MeasureSizes), history: newMetricsHistory(), slowRequestPool: gathering, overviews: make(map[string]*gatherer),
 		anonymousSearches: make(chan struct{}, maxSearches), authenticatedSearches: make(chan struct{}, maxSearches),
 		subtreeRuns: newSubtreeRuns(), relay: relay}
+	s.recentCharts = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?only=chart&minutes=" + recentMinutes}
 	for minutes := range chartSpans {
 		s.overviews[minutes] = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?minutes=" + minutes}
 	}
@@ -123,6 +123,10 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 			return true
 		}
 	}
+	if route == "GET "+loginPath {
+		s.httpServer.RunEvictable(r, func() { asked(w, r) }) // it must not queue behind requests that wait for the tree
+		return true
+	}
 	switch r.URL.Path {
 	case searchPath, subtreeEditPath:
 		asked(w, r) // it streams, and has its own limits
@@ -148,21 +152,6 @@ func writeConsoleError(w http.ResponseWriter, status int, reason, why string) {
 func (s *consoleService) refuseSize(w http.ResponseWriter) {
 	writeConsoleError(w, http.StatusRequestEntityTooLarge, "size",
 		"the data is too large: jute.maxbuffer allows requests of "+strconv.Itoa(s.o.Info.Config.JuteMaxBuffer)+" bytes")
-}
-
-func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request) {
-	var o orderedObject
-	o.put("user", nil)
-	if user, known := s.currentUser(r); known {
-		o = orderedObject{{"user", user}}
-	}
-	if s.auth.kerberos() != nil {
-		o.put("tickets", true)
-	}
-	if command := firstUserCommand(s.o.Info.Config.WithCurrentCredentials()); command != "" {
-		o.put("first_user_command", command)
-	}
-	replyJSON(w, http.StatusOK, o)
 }
 
 // firstUserCommand returns the shell command that makes a digest user known to a server, without a zoo.cfg or a restart.
@@ -227,16 +216,18 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	replyJSON(w, http.StatusOK, orderedObject{{"user", ask.User}})
 }
 
-// startLogin creates a console login, and sets its cookie.
+// startLogin replaces the browser's login with a new one.
 func (s *consoleService) startLogin(w http.ResponseWriter, r *http.Request, user string, ids []wire.ID) {
+	s.auth.logins.logOut(r)
 	http.SetCookie(w,
-		&http.Cookie{Name: loginCookie, Value: s.auth.logins.create(user, ids), Path: "/", HttpOnly: true, Secure: r.TLS != nil,
-			SameSite: http.SameSiteStrictMode})
+		&http.Cookie{Name: s.auth.logins.cookieName(r, loginCookie), Value: s.auth.logins.create(user, ids), Path: "/", HttpOnly: true,
+			Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
 }
 
 func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
 	s.auth.logins.logOut(r)
-	http.SetCookie(w, &http.Cookie{Name: loginCookie, Path: "/", MaxAge: -1, HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, &http.Cookie{Name: s.auth.logins.cookieName(r, loginCookie), Path: "/", MaxAge: -1, HttpOnly: true,
+		Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
 	replyJSON(w, http.StatusOK, orderedObject{{"user", nil}})
 }
 
@@ -248,7 +239,7 @@ func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c acce
 		return
 	}
 	o := replyFields(reply)
-	if may != 0 {
+	if may != 0 && s.missingSchemes(c) == nil {
 		o.put("may", permissionNames(may))
 	}
 	replyJSON(w, http.StatusOK, o)
@@ -274,106 +265,6 @@ func permissionNames(may wire.Perm) (names []string) {
 		}
 	}
 	return names
-}
-
-// znodeEdit is a change to a znode that a console user requests.
-type znodeEdit struct {
-	Do      string // create, set, delete or acl
-	Path    string
-	Data    []byte
-	ACL     []adminapi.ACLEntry
-	Version int32 // expected version of the data or of the ACL
-	// If Czxid is set, a deletion spares a znode that has replaced the one that the user has seen, or has got another ACL.
-	Czxid    adminapi.Zxid
-	Aversion int32
-}
-
-// handleEdit applies a console user's edit through a ZooKeeper session with the user's identities, so that ACLs, quotas and
-// the audit log apply as for any client.
-func (s *consoleService) handleEdit(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	var e znodeEdit
-	if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
-		writeConsoleError(w, http.StatusBadRequest, "request", err.Error())
-		return
-	}
-	if !wire.ValidPath(e.Path) || e.Path == "/" && e.Do != "set" && e.Do != "acl" {
-		writeConsoleError(w, http.StatusBadRequest, "path", "the znode does not exist")
-		return
-	}
-	const besides = 20 // minimum encoded size of a request in bytes, excluding its path and data
-	if len(e.Path)+len(e.Data)+besides > s.o.Info.Config.JuteMaxBuffer {
-		s.refuseSize(w)
-		return
-	}
-	acl, err := readACL(e.ACL)
-	if err != nil {
-		writeConsoleError(w, http.StatusBadRequest, "acl", err.Error())
-		return
-	}
-	err = s.applyEdit(r, &e, acl, c.IDs)
-	var code wire.ErrorCode
-	switch {
-	case err == nil:
-		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do).Str("path", e.Path).Str("client", callerIP(r)).Msg("znode changed through the web console")
-		replyJSON(w, http.StatusOK, orderedObject{{"path", e.Path}})
-	case errors.As(err, &code) && code == wire.NoAuth:
-		writeConsoleError(w, http.StatusForbidden, "NoAuth", "the ACL does not allow it")
-	case errors.As(err, &code):
-		writeConsoleError(w, http.StatusConflict, strconv.Itoa(int(code)), code.Error())
-	case client.OutcomeUnknown(err):
-		writeConsoleError(w, http.StatusServiceUnavailable, "outcome", "the outcome of the change is unknown: "+err.Error())
-	default:
-		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
-	}
-}
-
-func (s *consoleService) applyEdit(r *http.Request, e *znodeEdit, acl []wire.ACL, ids []wire.ID) error {
-	return s.withSession(r, ids, func(ctx context.Context, c *client.Conn) (err error) {
-		switch e.Do {
-		case "create":
-			err = s.create(ctx, c, e, ids)
-		case "set":
-			_, err = c.Set(ctx, e.Path, e.Data, e.Version)
-		case "acl":
-			_, err = c.SetACL(ctx, e.Path, acl, e.Version)
-		case "delete":
-			err = s.delete(ctx, c, e)
-		default:
-			err = wire.BadArguments
-		}
-		return err
-	})
-}
-
-// delete deletes a znode if it is as the user has seen it.
-func (s *consoleService) delete(ctx context.Context, c *client.Conn, e *znodeEdit) error {
-	if e.Czxid == 0 {
-		return c.Delete(ctx, e.Path, e.Version)
-	}
-	tree, err := s.tree.describe()
-	if err != nil {
-		return errors.Join(client.ErrNotSent, err)
-	}
-	if !canCheckStat(tree) {
-		return c.Delete(ctx, e.Path, e.Version)
-	}
-	check := treeedit.CheckUnchanged(e.Path, wire.Zxid(e.Czxid), treeedit.AnyZxid, e.Aversion)
-	_, err = c.Multi(ctx, check, &wire.Delete{Path: e.Path, Version: e.Version})
-	return err
-}
-
-// create creates a persistent znode for a console user, with the ACL of its parent.
-func (s *consoleService) create(ctx context.Context, c *client.Conn, e *znodeEdit, ids []wire.ID) error {
-	parent, _ := wire.SplitPath(e.Path)
-	found, err := s.o.InspectZnode(parent, ids, treeTimeout)
-	switch {
-	case err != nil:
-		return errors.Join(client.ErrNotSent, err)
-	case found.Code != wire.OK:
-		return found.Code
-	}
-	_, err = c.Create(ctx, e.Path, e.Data, found.ACL, wire.ModePersistent)
-	return err
 }
 
 // remoteAddress returns the remote address of a request.

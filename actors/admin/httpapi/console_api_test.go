@@ -23,7 +23,8 @@ const (
 
 func TestAccess_ConsoleAdmitsBrowsingAndEditing(t *testing.T) {
 	browsing := []string{`POST /console/children {"parents":[{"path":"/"}]}`, searchRequest, "GET /console/subtrees"}
-	needLogin := []string{showRequest, editRequest, "POST /console/acl_preview {}", "GET /console/export_subtree?path=/private"}
+	needLogin := []string{showRequest, editRequest, `POST /console/acl_preview {"acl":[{"scheme":"world","id":"anyone","perms":"r"}]}`,
+		"GET /console/export_subtree?path=/private"}
 	for name, c := range map[string]struct {
 		change       func(*fakeServer)
 		header       http.Header // nil for ann's login

@@ -31,6 +31,7 @@ type listingRequest struct {
 	Filter    string
 	Stamp     string   // of the listing that the page has
 	Summarize []string // the names of the children in sight
+	OmitNames bool     `json:"omit_names"` // only the summaries are wanted
 }
 
 // listing has the children of a znode.
@@ -127,7 +128,7 @@ func (s *consoleService) listChildren(q *commandRequest, wanted listingRequest) 
 	}
 	inSight := wanted.Summarize[:min(len(wanted.Summarize), maxChildren)]
 	stamp, summaries, err := s.summarize(q, wanted.Path, inSight)
-	if err != nil || stamp == wanted.Stamp {
+	if err != nil || stamp == wanted.Stamp || wanted.OmitNames {
 		return listing{State: "unchanged", Stamp: stamp, Summaries: summaries}, err
 	}
 	_, names, err := s.readWithSortedChildren(q, wanted.Path) // after the stamp, so that the next poll notices a change in between

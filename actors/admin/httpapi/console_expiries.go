@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"sync"
 
 	"troupe/actors/admin/access"
@@ -28,11 +27,7 @@ func (s *relayService) serveExpiries(w http.ResponseWriter, r *http.Request) {
 		writeConsoleError(w, http.StatusForbidden, "name", unknownHostMessage)
 		return
 	}
-	ids := []wire.ServerID{s.ownID()}
-	for _, other := range s.o.Info.ActiveConfig().OtherServers() {
-		ids = append(ids, other.ID)
-	}
-	slices.Sort(ids)
+	ids := s.memberIDs()
 	ctx, cancel := context.WithTimeout(r.Context(), gatherTimeout)
 	defer cancel()
 	servers, replies := make([]adminapi.MemberResult, len(ids)), make([]adminapi.ExpiredSessions, len(ids))

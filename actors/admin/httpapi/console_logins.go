@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"net/http"
+	"strconv"
 	"sync"
 	"time"
 
@@ -21,9 +23,12 @@ const (
 )
 
 const (
-	// loginCookie is the name of the cookie with the token of a login.
+	// loginHeader has the id of the login that a page shows, and idleHeader the time since its user's last input. A page's
+	// polling thus does not keep a login alive.
+	loginHeader, idleHeader = "Troupe-Login", "Troupe-Idle-Ms"
+	// loginCookie begins the name of the cookie with the token of a login.
 	loginCookie = "troupe-login"
-	// trustedCookie names the cookie that marks a client that has logged in successfully before. Such a client is not
+	// trustedCookie begins the name of the cookie that marks a client that has logged in successfully before. Such a client is not
 	// throttled when others at the same IP address fail to log in.
 	trustedCookie = "troupe-trusted"
 	// trustedFor is the lifetime of trustedCookie. A restart of the server invalidates the cookie earlier.
@@ -32,8 +37,9 @@ const (
 
 // loginSessions holds the console's login sessions and the backoff after failed logins, in memory only.
 type loginSessions struct {
-	now func() time.Time
-	key []byte // signs the cookies of trusted clients
+	now  func() time.Time
+	self wire.ServerID
+	key  []byte // signs the cookies of trusted clients
 	// credentials returns the current configuration. A login ends when a reload changes the credentials, since the
 	// login's password may have been revoked.
 	credentials func() *config.Config
@@ -44,6 +50,7 @@ type loginSessions struct {
 }
 
 type consoleLogin struct {
+	id                    string // unlike the token, it grants nothing, so a script may know it
 	user                  string
 	ids                   []wire.ID
 	createdAt, lastUsedAt time.Time
@@ -55,8 +62,17 @@ func newLogins() *loginSessions {
 		byToken: make(map[string]*consoleLogin), backoff: loginBackoff{failuresBySource: make(map[loginSource]*loginFailures)}}
 }
 
-func (l *consoleLogin) expired(now time.Time) bool {
-	return now.Sub(l.lastUsedAt) > loginIdleTimeout || now.Sub(l.createdAt) > maxLoginAge
+func (l *consoleLogin) expiresAt() time.Time {
+	return earlierTime(l.lastUsedAt.Add(loginIdleTimeout), l.createdAt.Add(maxLoginAge))
+}
+
+func (l *consoleLogin) expired(now time.Time) bool { return now.After(l.expiresAt()) }
+
+// cookieName returns a name that no other server uses. A browser shares cookies among all ports of a host, such as those of
+// two SSH tunnels, and a proxy may serve several members at one port.
+func (l *loginSessions) cookieName(r *http.Request, prefix string) string {
+	hash := sha256.Sum256(fmt.Append(nil, l.self, " ", r.Host))
+	return prefix + "-" + hex.EncodeToString(hash[:4])
 }
 
 // create stores a login, and returns its token.
@@ -77,13 +93,13 @@ func (l *loginSessions) create(user string, ids []wire.ID) (token string) {
 		delete(l.byToken, oldest)
 	}
 	token = rand.Text()
-	l.byToken[token] = &consoleLogin{user, ids, now, now, l.credentials()}
+	l.byToken[token] = &consoleLogin{id: rand.Text(), user: user, ids: ids, createdAt: now, lastUsedAt: now, credentials: l.credentials()}
 	return token
 }
 
-// lookup returns the login session that the request's cookie identifies, or nil if there is none or it has expired.
+// lookup returns a copy of the login session that the request's cookie identifies, or nil if there is none or it has expired.
 func (l *loginSessions) lookup(r *http.Request) *consoleLogin {
-	c, err := r.Cookie(loginCookie)
+	c, err := r.Cookie(l.cookieName(r, loginCookie))
 	if err != nil {
 		return nil
 	}
@@ -94,13 +110,14 @@ func (l *loginSessions) lookup(r *http.Request) *consoleLogin {
 		delete(l.byToken, c.Value)
 		return nil
 	}
-	one.lastUsedAt = now
-	return one
+	idleMillis, _ := strconv.ParseUint(r.Header.Get(idleHeader), 10, 32) // 0 without the header, and the maximum if it is out of range
+	one.lastUsedAt = laterTime(one.lastUsedAt, now.Add(-time.Duration(idleMillis)*time.Millisecond))
+	return new(*one)
 }
 
 // logOut logs out the login session that the request's cookie identifies.
 func (l *loginSessions) logOut(r *http.Request) {
-	if c, err := r.Cookie(loginCookie); err == nil {
+	if c, err := r.Cookie(l.cookieName(r, loginCookie)); err == nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		delete(l.byToken, c.Value)
@@ -111,7 +128,7 @@ func (l *loginSessions) logOut(r *http.Request) {
 // valid trustedCookie, its user name.
 func (l *loginSessions) source(r *http.Request, user string) loginSource {
 	from := loginSource{network: clientNetwork(remoteAddress(r).Addr())}
-	if c, err := r.Cookie(trustedCookie); err == nil && hmac.Equal([]byte(c.Value), []byte(l.sign(user))) {
+	if c, err := r.Cookie(l.cookieName(r, trustedCookie)); err == nil && hmac.Equal([]byte(c.Value), []byte(l.sign(user))) {
 		from.knownUser = user
 	}
 	return from
@@ -157,7 +174,7 @@ func (l *loginSessions) sign(user string) string {
 func (l *loginSessions) setTrustedCookie(w http.ResponseWriter, r *http.Request, user string) {
 	if l.source(r, user).knownUser == "" {
 		http.SetCookie(w,
-			&http.Cookie{Name: trustedCookie, Value: l.sign(user), Path: "/", MaxAge: int(trustedFor.Seconds()), HttpOnly: true, Secure: r.TLS != nil,
+			&http.Cookie{Name: l.cookieName(r, trustedCookie), Value: l.sign(user), Path: "/", MaxAge: int(trustedFor.Seconds()), HttpOnly: true, Secure: r.TLS != nil,
 				SameSite: http.SameSiteStrictMode})
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 func with(token string) *http.Request {
 	r := &http.Request{Header: http.Header{}}
-	r.AddCookie(&http.Cookie{Name: loginCookie, Value: token})
+	r.AddCookie(&http.Cookie{Name: newLogins().cookieName(r, loginCookie), Value: token})
 	return r
 }
 
@@ -53,6 +53,23 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	}
 	if len(l.byToken) != maxLogins || l.lookup(with(first)) != nil {
 		t.Errorf("got %d logins, want %d, without the oldest", len(l.byToken), maxLogins)
+	}
+}
+
+func TestLogins_AreRenewedByInputAndNotByPolling(t *testing.T) {
+	l, now := newLogins(), time.Now()
+	l.now = func() time.Time { return now }
+	poll := with(l.create("a", nil))
+	lastInput := now
+	for minute := 1; minute <= 26; minute++ {
+		now = now.Add(time.Minute)
+		if minute == 10 {
+			lastInput = now
+		}
+		poll.Header.Set(idleHeader, fmt.Sprint(now.Sub(lastInput).Milliseconds()))
+		if isAlive := l.lookup(poll) != nil; isAlive != (minute <= 25) {
+			t.Fatalf("%v after the last input, the login is alive: %v", now.Sub(lastInput), isAlive)
+		}
 	}
 }
 

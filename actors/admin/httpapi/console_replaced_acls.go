@@ -56,21 +56,14 @@ type aclTally struct {
 	znodes   int
 }
 
-// newACLTally returns a tally for a new ACL. The scheme auth in it stands for the author's identities.
-func newACLTally(acl []wire.ACL, author []wire.ID) *aclTally {
+// newACLTally returns a tally for a new ACL, in which the scheme auth is resolved.
+func newACLTally(acl []wire.ACL) *aclTally {
 	t := &aclTally{replaced: make(map[string]*replacedACL)}
-	users := slices.DeleteFunc(slices.Clone(author), func(id wire.ID) bool { return id.Scheme == "ip" || id.Scheme == "super" })
 	for _, a := range acl {
-		ids := []wire.ID{a.ID}
-		if a.ID.Scheme == "auth" {
-			ids = users
-		}
-		for _, id := range ids {
-			if i := slices.IndexFunc(t.gains, func(g *accessGain) bool { return g.id == id }); i >= 0 {
-				t.gains[i].granted |= a.Perms
-			} else {
-				t.gains = append(t.gains, &accessGain{id: id, granted: a.Perms})
-			}
+		if i := slices.IndexFunc(t.gains, func(g *accessGain) bool { return g.id == a.ID }); i >= 0 {
+			t.gains[i].granted |= a.Perms
+		} else {
+			t.gains = append(t.gains, &accessGain{id: a.ID, granted: a.Perms})
 		}
 	}
 	return t

@@ -19,7 +19,6 @@ func aclOf(text string) (acl []wire.ACL) {
 }
 
 func TestACLTally_NamesWhoGainsWhat(t *testing.T) {
-	author := []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}, {Scheme: "super"}, {Scheme: "sasl", ID: "ann"}}
 	for _, c := range []struct{ old, next, gains string }{
 		{old: "sasl:bob:cdrwa", next: "world:anyone:r", gains: "world:anyone:r"},
 		{old: "sasl:bob:cdrwa", next: "sasl:bob:r"},
@@ -27,13 +26,11 @@ func TestACLTally_NamesWhoGainsWhat(t *testing.T) {
 		{old: "world:anyone:r sasl:bob:c", next: "sasl:bob:cr sasl:bob:w", gains: "sasl:bob:w"},
 		{old: "sasl:bob:r", next: "x509:bob:r", gains: "x509:bob:r"},
 		{old: "digest:bob:old:r", next: "digest:bob:new:r", gains: "digest:bob:new:r"},
-		{old: "sasl:ann:r", next: "auth::r"},
-		{old: "sasl:bob:r", next: "auth::r", gains: "sasl:ann:r"},
 		{old: "ip:10.0.0.0/8:r", next: "ip:10.1.0.0/16:r ip:10.2.3.4:r"},
 		{old: "ip:10.0.0.0/16:r", next: "ip:10.0.0.0/8:r ip:10.1.0.1:r", gains: "ip:10.0.0.0/8:r ip:10.1.0.1:r"},
 		{old: "", next: "world:anyone:cdrwa"},
 	} {
-		tally := newACLTally(aclOf(c.next), author)
+		tally := newACLTally(aclOf(c.next))
 		tally.add("/a", aclOf(c.old))
 		changes := tally.changes()
 		var gains []string
@@ -47,7 +44,7 @@ func TestACLTally_NamesWhoGainsWhat(t *testing.T) {
 }
 
 func TestACLTally_WarnsOfACLsThatItCannotList(t *testing.T) {
-	tally := newACLTally(aclOf("world:anyone:r"), nil)
+	tally := newACLTally(aclOf("world:anyone:r"))
 	tally.add("/first", aclOf("sasl:bob:r"))
 	const tenants = 5000
 	for i := range tenants {

@@ -46,6 +46,7 @@ var (
 
 // subtreeEdit is a change to a subtree that a console user requests.
 type subtreeEdit struct {
+	ID      string // see editOutcomes
 	Do      string // delete or acl
 	Path    string
 	ACL     []adminapi.ACLEntry
@@ -89,6 +90,17 @@ func (s *consoleService) serveSubtreeEdit(w http.ResponseWriter, r *http.Request
 	e, reason, err := readSubtreeEdit(io.LimitReader(r.Body, maxSubtreeRequestBytes))
 	if err != nil {
 		writeConsoleError(w, http.StatusBadRequest, reason, err.Error())
+		return
+	}
+	if e.acl != nil {
+		var code wire.ErrorCode
+		if e.acl, code = znode.ResolveACL(e.acl, c.IDs, s.aclSchemeFlags()); code != wire.OK {
+			writeConsoleError(w, http.StatusBadRequest, strconv.Itoa(int(wire.InvalidACL)), "the ACL is not valid")
+			return
+		}
+	}
+	if _, isNew := s.outcomes.register(e.ID); !isNew && !e.Preview {
+		writeConsoleError(w, http.StatusConflict, "outcome", errEarlierAttempt.Error())
 		return
 	}
 	select {
@@ -201,7 +213,7 @@ func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *s
 		edit.OnProgress = stream.onProgress
 		var tally *aclTally
 		if e.Preview && e.acl != nil {
-			tally = newACLTally(e.acl, q.caller.IDs)
+			tally = newACLTally(e.acl)
 			edit.OnReplacedACL = tally.add
 		}
 		plan, err := edit.Survey(ctx, conn)

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -41,24 +42,43 @@ type gatherer struct {
 	url  string
 
 	mu        sync.Mutex
+	askedAt   time.Time
 	fetchedAt time.Time
 	cached    []memberResponse
 }
 
 // gather returns the members' responses. The caller must not modify them.
 func (g *gatherer) gather() []memberResponse {
+	all, _ := g.gatherWithTime()
+	return all
+}
+
+// gatherWithTime also returns when the members were asked.
+func (g *gatherer) gatherWithTime() ([]memberResponse, time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.fetchedAt) < gatherTTL {
-		return g.cached
+		return g.cached, g.askedAt
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), gatherTimeout, errors.New("no answer within "+gatherTimeout.String()))
-	defer cancel()
-	ids := []wire.ServerID{g.ownID()}
-	for _, s := range g.o.Info.ActiveConfig().OtherServers() {
-		ids = append(ids, s.ID)
+	g.askedAt = time.Now()
+	g.cached = g.ask(g.memberIDs())
+	g.fetchedAt = time.Now()
+	return g.cached, g.askedAt
+}
+
+// memberIDs returns the sorted ids of all members, or of a standalone server.
+func (s *backend) memberIDs() []wire.ServerID {
+	ids := []wire.ServerID{s.ownID()}
+	for _, other := range s.o.Info.ActiveConfig().OtherServers() {
+		ids = append(ids, other.ID)
 	}
 	slices.Sort(ids)
+	return ids
+}
+
+func (g *gatherer) ask(ids []wire.ServerID) []memberResponse {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), gatherTimeout, errors.New("no answer within "+gatherTimeout.String()))
+	defer cancel()
 	all := make([]memberResponse, len(ids))
 	var asking sync.WaitGroup
 	for i, id := range ids {
@@ -74,7 +94,6 @@ func (g *gatherer) gather() []memberResponse {
 		})
 	}
 	asking.Wait()
-	g.fetchedAt, g.cached = time.Now(), all
 	return all
 }
 
@@ -103,13 +122,13 @@ func (s *backend) openEventHistory() *events.History {
 
 // publicStatus returns why a server is unavailable. It gives only the code of a reason that quotes an error of the
 // server's data, which may name a znode.
-func publicStatus(published *state.Server) string {
+func publicStatus(published *state.Server) health.Reason {
 	status := published.Status()
 	quotesError := status.Code == reason.Restarting.Code() || status.Code == reason.Unknown
 	if quotesError || published.DiskFault() != peermsg.DiskOK {
-		return status.Code
+		return health.Reason{Code: status.Code, Text: status.Code}
 	}
-	return status.Text
+	return status
 }
 
 // listEvents answers with the event history of the ensemble or, with scope=server, of this server.

@@ -56,6 +56,26 @@ func (s *probeService) serveReadiness(w http.ResponseWriter, _ *http.Request) {
 	writeHealthChecks(w, "ready", s.readiness()...)
 }
 
+// checksMediaType is what the console accepts from /readyz. A monitor that accepts JSON must still get the text.
+const checksMediaType = "application/vnd.troupe.checks+json"
+
+// serveChecks responds with the checks of /readyz in the form that the console translates.
+func (s *probeService) serveChecks(w http.ResponseWriter, _ *http.Request) {
+	var checks []orderedObject
+	for _, c := range s.readiness() {
+		result, messages := "ok", []health.Message{}
+		if c.err != nil {
+			result = "failed"
+			messages = append(messages, reason.FromError(c.err).Messages()...)
+		} else if c.warn.Text != "" {
+			result = "warning"
+			messages = c.warn.Messages()
+		}
+		checks = append(checks, orderedObject{{"name", c.description}, {"state", result}, {"messages", messages}})
+	}
+	replyJSON(w, http.StatusOK, orderedObject{{"checks", checks}})
+}
+
 // readiness runs the checks of /readyz and returns their results.
 func (s *probeService) readiness() []healthCheck {
 	f := s.o.Info

@@ -114,7 +114,7 @@ func TestPublicStatus_QuotesNoErrorThatMayNameAZnode(t *testing.T) {
 	} {
 		published.SetUnavailableReason(health.Reason{Code: code, Text: "cannot read /private/secret-name"})
 		published.SetDiskFault(disk)
-		if got := publicStatus(published); got != code {
+		if got := publicStatus(published); got.Text != code || got.Messages()[0].Text != code {
 			t.Errorf("the public status is %q, want only %q", got, code)
 		}
 	}

@@ -47,9 +47,12 @@ func (s *Server) servePublic(w http.ResponseWriter, r *http.Request) bool {
 	case "/livez":
 		s.serveInPool(w, r, s.probePool, path, s.prober.serveLiveness)
 	case "/readyz":
-		if r.URL.Query().Has("voting") {
+		switch {
+		case r.URL.Query().Has("voting"):
 			s.serveInPool(w, r, s.probePool, path+"?voting", s.prober.serveVotingReadiness)
-		} else {
+		case r.Header.Get("Accept") == checksMediaType:
+			s.serveInPool(w, r, s.probePool, path+" "+checksMediaType, s.prober.serveChecks)
+		default:
 			s.serveInPool(w, r, s.probePool, path, s.prober.serveReadiness)
 		}
 	case healthPath:

@@ -5,11 +5,15 @@ import (
 	"math"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
 	"troupe/actors/config"
 	"troupe/actors/data/memory"
+	"troupe/actors/sys/coalesce"
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/wire"
 )
 
 // A chartSpan is a time range of the console's charts.
@@ -18,8 +22,17 @@ type chartSpan struct {
 	points int
 }
 
+func (s chartSpan) step() time.Duration { return s.length / time.Duration(s.points) }
+
+const (
+	// recentMinutes is the shortest span. Its latest point is what the charts show as the present rates.
+	recentMinutes = "5"
+	// recordInterval is how much of a member's traffic may be missing from the charts after it has died.
+	recordInterval = 10 * time.Second
+)
+
 // chartSpans has the ranges by the value of the URL parameter "minutes". A point covers at least two samples.
-var chartSpans = map[string]chartSpan{"5": {5 * time.Minute, 60}, "60": {time.Hour, 120}}
+var chartSpans = map[string]chartSpan{recentMinutes: {5 * time.Minute, 60}, "60": {time.Hour, 120}}
 
 // chartPoint has a server's request rates over one interval, and the highest latency percentiles of its samples.
 type chartPoint struct {
@@ -38,7 +51,7 @@ func (c *metricsHistory) points(span chartSpan, now time.Time) []*chartPoint {
 	all := make([]*chartPoint, span.points)
 	for i := 1; i < len(c.samples); i++ {
 		before, sample := c.samples[i-1], c.samples[i]
-		index := int(now.Sub(sample.at) / (span.length / time.Duration(span.points)))
+		index := int(now.Sub(sample.at) / span.step())
 		if index < 0 || index >= len(all) || sample.requests < before.requests { // the counters were reset
 			continue
 		}
@@ -76,8 +89,12 @@ func (s *consoleService) serveOwnOverview(w http.ResponseWriter, r *http.Request
 		return
 	}
 	f, now := s.o.Info, time.Now()
+	if r.URL.Query().Get("only") == "chart" {
+		replyJSON(w, http.StatusOK, orderedObject{{"points", s.history.points(span, now)}})
+		return
+	}
 	host := f.Host()
-	o := orderedObject{{"step_ms", (span.length / time.Duration(span.points)).Milliseconds()}, {"points", s.history.points(span, now)},
+	o := orderedObject{{"step_ms", span.step().Milliseconds()}, {"points", s.history.points(span, now)},
 		{"memory_bytes", memory.UsedBytes()}, {"memory_limit_bytes", host.MemoryMax}, {"data_bytes", host.DataDirSize}}
 	if f.Config.LogDir() != f.Config.StateDir() {
 		o[len(o)-1].value = host.DataDirSize + host.LogDirSize
@@ -117,20 +134,58 @@ func ownClientAddresses(c *config.Config) (o orderedObject) {
 	return o
 }
 
-// serveOverview responds with the overview of every member.
+// recordTraffic keeps the record of the members' traffic up to date while nobody looks at it, until the server closes.
+func (s *consoleService) recordTraffic() {
+	for {
+		select {
+		case <-time.After(coalesce.Round(recordInterval)):
+		case <-s.history.ended:
+			return
+		}
+		report := s.o.Info.Health(nil)
+		var ids []wire.ServerID
+		for _, m := range report.Members {
+			if m.ID != report.ReportedBy && (m.State == health.Serving || m.State == health.Lagging) {
+				ids = append(ids, m.ID)
+			}
+		}
+		now := time.Now()
+		s.traffic.add(readCharts(chartSpans[recentMinutes], now, s.recentCharts.ask(ids)))
+	}
+}
+
+// serveOverview responds with the overview of every member, and with the ensemble's chart.
 func (s *consoleService) serveOverview(w http.ResponseWriter, r *http.Request) {
-	g := s.overviews[r.URL.Query().Get("minutes")]
+	minutes := r.URL.Query().Get("minutes")
+	g := s.overviews[minutes]
 	if g == nil {
 		writeConsoleError(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
 		return
 	}
+	var recent memberCharts
+	var asking sync.WaitGroup
+	if minutes != recentMinutes {
+		asking.Go(func() {
+			responses, at := s.recentCharts.gatherWithTime()
+			recent = readCharts(chartSpans[recentMinutes], at, responses)
+		})
+	}
+	responses, at := g.gatherWithTime()
+	charts := readCharts(chartSpans[minutes], at, responses)
+	asking.Wait()
+	if minutes == recentMinutes {
+		recent = charts
+	}
+	s.traffic.add(recent)
+	s.traffic.add(charts)
 	var members []orderedObject
-	for _, c := range g.gather() {
+	for _, c := range responses {
 		if c.Error != "" {
 			members = append(members, orderedObject{{"id", int64(c.ID)}, {"missing", c.Error}})
 		} else {
 			members = append(members, orderedObject{{"id", int64(c.ID)}, {"overview", json.RawMessage(c.body)}})
 		}
 	}
-	replyJSON(w, http.StatusOK, orderedObject{{"servers", members}})
+	replyJSON(w, http.StatusOK, orderedObject{{"servers", members}, {"step_ms", charts.span.step().Milliseconds()},
+		{"points", s.traffic.sum(charts)}, {"latest", recent.sumAt(0)}})
 }

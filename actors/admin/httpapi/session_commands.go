@@ -162,7 +162,11 @@ func (s *commandService) endSession(q *commandRequest) (*adminapi.EndSession, er
 // best what has happened to its clients.
 func (s *commandService) expiredSessions(q *commandRequest) (*adminapi.ExpiredSessions, error) {
 	reply := &adminapi.ExpiredSessions{Reports: s.o.Info.Metrics.Expiries.Reports(), UsersHidden: !s.canSeeUserNames(q)}
-	for _, r := range reply.Reports {
+	rules := s.accessRules(q.tree, "")
+	for i, r := range reply.Reports {
+		if r.End != nil {
+			reply.Reports[i].End = r.End.WithVisiblePaths(func(acls [][]wire.ACL) bool { return rules.CanSeePath(q.caller, acls) })
+		}
 		if c := r.Connection; reply.UsersHidden && c != nil && len(c.Users) > 0 {
 			c.Users = []string{hiddenUsers}
 		}

@@ -21,8 +21,9 @@ const (
 	chunkNodes, pauseFactor = 2000, 4
 	// sizesTTL is how long subtree sizes are cached.
 	sizesTTL = time.Minute
-	// A scan tracks at most maxSubtrees subtrees, down to maxDepth levels. The largest maxListed are shown.
-	maxSubtrees, maxDepth, maxListed = 50000, 6, 30
+	// A scan tracks at most maxSubtrees subtrees, down to maxDepth levels. The largest maxListed are shown,
+	// and the maxPopulous with the most znodes, which fill the memory even without data.
+	maxSubtrees, maxDepth, maxListed, maxPopulous = 50000, 6, znode.MaxLargestLeaves, 10
 )
 
 // sizeScanner computes subtree sizes. It scans the tree in small chunks, and concurrent callers share one scan.
@@ -51,6 +52,7 @@ type subtreeSizes struct {
 	measuredAt    time.Time
 	sizes         map[string]znode.SubtreeSize // total size by subtree root
 	completeDepth int                          // the depth down to which sizes is complete
+	leaves        map[string]int64             // the largest values of znodes without children
 }
 
 // subtrees returns the cached subtree sizes. If they are older than sizesTTL, it waits for a scan, until that has run for
@@ -74,7 +76,7 @@ func (s *sizeScanner) scanIfStale() sizeScan {
 
 // scan measures the whole tree.
 func (s *sizeScanner) scan() (*subtreeSizes, error) {
-	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), completeDepth: maxDepth}
+	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), completeDepth: maxDepth, leaves: make(map[string]int64)}
 	for from := uint32(0); ; {
 		began := time.Now()
 		p, err := s.measure(from, chunkNodes, treeTimeout)
@@ -82,20 +84,32 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 			return nil, err
 		}
 		took := time.Since(began)
-		for path, size := range p.ByParent {
+		for path, size := range p.ByBranch {
 			v.add(path, size)
 		}
+		v.addLeaves(p.LargestLeaves)
 		from = p.NextCursor
 		if from == 0 {
 			break
 		}
 		time.Sleep(pauseFactor * min(took, 10*time.Millisecond))
 	}
+	for path, bytes := range v.leaves {
+		v.sizes[path] = znode.SubtreeSize{Nodes: 1, Bytes: bytes}
+	}
 	v.measuredAt = time.Now()
 	return v, nil
 }
 
-// add adds the size of one znode's children to that znode and its ancestors. If too many subtrees are tracked, the
+func (v *subtreeSizes) addLeaves(leaves map[string]int64) {
+	maps.Copy(v.leaves, leaves)
+	paths := slices.SortedFunc(maps.Keys(v.leaves), func(a, b string) int { return cmp.Or(cmp.Compare(v.leaves[b], v.leaves[a]), cmp.Compare(a, b)) })
+	for _, path := range paths[min(len(paths), maxListed):] {
+		delete(v.leaves, path)
+	}
+}
+
+// add adds a size to a znode and its ancestors. If too many subtrees are tracked, the
 // deepest level is dropped.
 func (v *subtreeSizes) add(parent string, size znode.SubtreeSize) {
 	level := 0
@@ -117,13 +131,15 @@ func (v *subtreeSizes) add(parent string, size znode.SubtreeSize) {
 	}
 }
 
-// largest returns the paths of the largest subtrees by their bytes, the largest first.
+// largest returns the paths of the largest subtrees by their bytes, the largest first, and then the most populous.
 func (v *subtreeSizes) largest() []string {
 	paths := slices.Collect(maps.Keys(v.sizes))
 	slices.SortFunc(paths, func(a, b string) int {
-		return cmp.Or(cmp.Compare(v.sizes[b].Bytes, v.sizes[a].Bytes), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(v.sizes[b].Bytes, v.sizes[a].Bytes), cmp.Compare(v.sizes[b].Nodes, v.sizes[a].Nodes), cmp.Compare(a, b))
 	})
-	return paths[:min(len(paths), maxListed)]
+	listed := min(len(paths), maxListed)
+	slices.SortStableFunc(paths[listed:], func(a, b string) int { return cmp.Compare(v.sizes[b].Nodes, v.sizes[a].Nodes) })
+	return paths[:min(len(paths), listed+maxPopulous)]
 }
 
 // showSubtrees lists the largest subtrees, without those that ACLs hide. It requires all permissions on the root znode.

@@ -17,8 +17,14 @@ func (t *Tree) recordSessionEnd(r *schema.Record) {
 	case !exists:
 	case r.Flags&schema.FlagFromZooKeeper != 0: // its transactions do not tell an expiry from a close
 	case timedOut || forced:
-		t.o.Expiries.Ended(r.Session, expiries.End{Time: time.UnixMilli(r.Time), Forced: forced, TimeoutMillis: int64(s.Timeout),
-			Ephemerals: t.o.Tree.EphemeralCount(r.Session)})
+		end := expiries.End{Time: time.UnixMilli(r.Time), Forced: forced, TimeoutMillis: int64(s.Timeout),
+			Ephemerals: t.o.Tree.EphemeralCount(r.Session)}
+		for path := range t.o.Tree.EphemeralPaths(r.Session) {
+			if !end.AddPath(path, t.o.Tree.RestrictingACLs(path)) {
+				break
+			}
+		}
+		t.o.Expiries.Ended(r.Session, end)
 	default:
 		t.o.Expiries.ClosedByClient(r.Session)
 	}

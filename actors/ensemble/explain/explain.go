@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
@@ -42,7 +41,7 @@ type Peer struct {
 func (s Server) Unavailability(d node.Diagnosis) health.Reason {
 	why := s.reasonFor(d)
 	if s.WasRecoveredBefore && why.Code != reason.RecoveryConflict.Code() { // a conflict names the flag where it is needed
-		why.Text = reason.AfterRecovery(why.Text)
+		why = reason.AfterRecovery(why)
 	}
 	return why
 }
@@ -152,11 +151,11 @@ func (s Server) conflictOr(r health.Reason, unreachable []wire.ServerID) health.
 
 // obstacles returns the data conflict with one of the servers, if possible one that serves, and why those without a conflict
 // are unreachable.
-func (s Server) obstacles(unreachable []wire.ServerID) (conflict health.Reason, failures []string) {
+func (s Server) obstacles(unreachable []wire.ServerID) (conflict health.Reason, failures []health.Reason) {
 	for _, id := range unreachable {
 		switch p := s.Peer(id); {
 		case p.Conflict.Text == "" && p.LinkFailure != "":
-			failures = append(failures, p.LinkFailure)
+			failures = append(failures, p.linkFailure(id))
 		case p.Conflict.Text != "" && (conflict.Text == "" || id == s.ServingMember):
 			conflict = p.Conflict
 		}
@@ -164,8 +163,14 @@ func (s Server) obstacles(unreachable []wire.ServerID) (conflict health.Reason, 
 	return conflict, failures
 }
 
-func appended(r health.Reason, details ...string) health.Reason {
-	r.Text = strings.Join(append([]string{r.Text}, details...), "; ")
+func (p Peer) linkFailure(id wire.ServerID) health.Reason {
+	return health.Reason{Text: p.LinkFailure}.WithMessages(health.Message{Code: "peer_unlinked", Fields: []string{fmt.Sprint(id)}, Text: p.LinkFailure})
+}
+
+func appended(r health.Reason, details ...health.Reason) health.Reason {
+	for _, detail := range details {
+		r = r.Append("; ", detail)
+	}
 	return r
 }
 
@@ -177,7 +182,7 @@ func (s Server) removed(unreachable []wire.ServerID) health.Reason {
 	r := reason.NotAMember.New()
 	for _, id := range unreachable {
 		if p := s.Peer(id); p.LinkFailure != "" && !p.RejectsNonMember {
-			r = appended(r, p.LinkFailure)
+			r = appended(r, p.linkFailure(id))
 		}
 	}
 	return r
@@ -187,7 +192,7 @@ func (s Server) removed(unreachable []wire.ServerID) health.Reason {
 func (s Server) noQuorum(unreachable []wire.ServerID) health.Reason {
 	r := s.withDetails(reason.NoQuorum, unreachable...)
 	if r.Code == reason.NoQuorum.Code() && s.HasHadLeader {
-		return appended(r, reason.QuorumMayBeLost.Format())
+		return appended(r, reason.QuorumMayBeLost.New())
 	}
 	return r
 }

@@ -23,9 +23,11 @@ func (p *Peer) reviewSilence(c actor.Context) {
 		p.o.Logger.Info().Str("code", "quorum_heard").Msg("the other servers answer again; this server has kept its role")
 		return
 	}
-	var details []string
+	var details []health.Reason
 	if len(state.Silent) > 0 {
-		details = append(details, "nothing arrives from "+quorum.NameServers(state.Silent))
+		text := "nothing arrives from " + quorum.NameServers(state.Silent)
+		silent := health.Message{Code: "peers_silent", Fields: []string{quorum.JoinIDs(state.Silent, ", ")}, Text: text}
+		details = append(details, health.Reason{Text: text}.WithMessages(silent))
 	}
 	p.o.OnCutOff(reason.QuorumSilent.WithDetails(details))
 	p.o.Logger.Warn().Str("code", "quorum_silent").Ints64("unreachable", role.ServerIDsForLog(state.Silent)).

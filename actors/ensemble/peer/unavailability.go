@@ -43,7 +43,7 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 	o := p.unavailability()
 	waited := time.Since(p.unavailableSince)
 	logAfter := m.logAfter
-	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.reason.Code, Text: o.String()}})
+	c.Send(c.Parent(), &Unavailable{o.status()})
 	if waited >= logAfter {
 		logAfter = waited + laterLogged
 		e := p.o.Logger.Warn().Str("code", o.reason.Code).Dur("for_ms", waited).
@@ -72,12 +72,15 @@ type unavailability struct {
 func (p *Peer) unavailability() *unavailability {
 	d := p.node.Diagnose(&p.position)
 	why := p.explainer().Unavailability(d)
-	switch changed := p.changedIDs(); {
+	changed := p.changedIDs()
+	renumbered := health.Message{Code: "ids_changed", Text: changed}
+	switch {
 	case changed == "":
 	case d.UnavailableCause == node.FormerQuorumLost && len(d.Unreachable) == 0:
-		why.Text = changed // the voters that seem to be missing run under other ids, so starting or overriding them is wrong
+		// The voters that seem to be missing run under other ids, so starting or overriding them is wrong.
+		why = health.Reason{Code: why.Code, Text: changed}.WithMessages(renumbered)
 	default:
-		why.Text = changed + ". Meanwhile, " + why.Text
+		why = health.Reason{Code: why.Code, Text: changed}.WithMessages(renumbered).Append(". Meanwhile, ", why)
 	}
 	return &unavailability{d, why}
 }
@@ -122,22 +125,32 @@ func (p *Peer) changedIDs() string {
 	return ""
 }
 
-func (u *unavailability) String() string {
+func (u *unavailability) String() string { return u.status().Text }
+
+// status returns the reason, followed by the diagnosis in parentheses.
+func (u *unavailability) status() health.Reason {
 	var details []string
+	var messages []health.Message
+	add := func(label, code, format string, ids ...wire.ServerID) {
+		details = append(details, label+": "+quorum.JoinIDs(ids, " "))
+		messages = append(messages, health.NewMessage(code, format, quorum.JoinIDs(ids, ", ")))
+	}
 	if len(u.Unreachable) > 0 {
-		details = append(details, "unreachable: "+quorum.JoinIDs(u.Unreachable, " "))
+		add("unreachable", "unreachable_servers", "unreachable servers: %v", u.Unreachable...)
 	}
 	if len(u.EmptyVoters) > 0 {
-		details = append(details, "empty: "+quorum.JoinIDs(u.EmptyVoters, " "))
+		add("empty", "empty_voters", "voters without data: %v", u.EmptyVoters...)
 	}
 	if u.Leader != wire.Nobody {
-		details = append(details, fmt.Sprint("leader: ", u.Leader))
+		add("leader", "known_leader", "the leader is server %v", u.Leader)
 	}
 	if u.QuorumSize > 0 {
-		details = append(details, fmt.Sprint("voters needed: ", u.QuorumSize))
+		needed := health.NewMessage("voters_needed", "voters needed: %v", u.QuorumSize)
+		details = append(details, needed.Text)
+		messages = append(messages, needed)
 	}
 	if len(details) == 0 {
-		return u.reason.Text
+		return u.reason
 	}
-	return fmt.Sprintf("%s (%s)", u.reason.Text, strings.Join(details, "; "))
+	return u.reason.Append(" ", health.Reason{Text: "(" + strings.Join(details, "; ") + ")"}.WithMessages(messages...))
 }

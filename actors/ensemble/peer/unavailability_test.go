@@ -158,7 +158,7 @@ func TestUnavailableReason_NamesDataConflictThatPreventsAQuorum(t *testing.T) {
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
 		RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	want := health.Reason{Code: "restore_conflict", Text: conflict.Text + "; " + reason.PeerDown.Format(3, "a:1")}
-	if got := p.unavailability().reason; got != want {
+	if got := p.unavailability().reason; got.Code != want.Code || got.Text != want.Text {
 		t.Errorf("reason = %#v, want %#v", got, want)
 	}
 }
@@ -184,7 +184,7 @@ func TestUnavailableReason_DoesNotAskToStartRenumberedVoters(t *testing.T) {
 	for id := range wire.ServerID(2) {
 		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
-	if got := p.unavailability().reason; got != (health.Reason{Code: "membership_mismatch", Text: "renumbered"}) {
+	if got := p.unavailability().reason; got.Code != "membership_mismatch" || got.Text != "renumbered" {
 		t.Errorf("got %#v, want only the changed ids", got)
 	}
 }

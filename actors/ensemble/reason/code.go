@@ -17,5 +17,5 @@ func FromError(err error) health.Reason {
 	if r, ok := errors.AsType[health.Reason](err); ok {
 		return r
 	}
-	return health.Reason{Code: Unknown, Text: err.Error()}
+	return health.Reason{Code: Unknown, Text: err.Error()}.WithMessages(errorMessage(err))
 }

@@ -1,9 +1,9 @@
 // Package reason lists the reasons why a server is unavailable or not ready. The log, 'troupe status', /readyz and the
 // console all show the same sentence, which gives the cause and the remedy.
 //
-// To add a reason, add its constant, its table entry, and its translation in
-// actors/admin/httpapi/console/translations.js. To report it, pass the result of Kind.New to
-// state.Server.SetUnavailableReason or, from a child of the replica, send it as peer.Unavailable.
+// To add a reason, add its constant, its table entry and, if it shares its code, an entry in variants. The console shows
+// it in English until actors/admin/httpapi/console/translations_messages.js has it. To report it, pass the result of
+// Kind.New to state.Server.SetUnavailableReason or, from a child of the replica, send it as peer.Unavailable.
 package reason
 
 import (
@@ -406,7 +406,7 @@ func (k Kind) Format(args ...any) string { return fmt.Sprintf(k.format(), args..
 
 // New returns the reason with args filled in.
 func (k Kind) New(args ...any) health.Reason {
-	return health.Reason{Code: k.Code(), Text: k.Format(args...)}
+	return health.Reason{Code: k.Code(), Text: k.Format(args...)}.WithMessages(k.message(args))
 }
 
 // DescribeLogs says which of two servers has what, for StandaloneDataDiffer.
@@ -415,18 +415,34 @@ func DescribeLogs(a, b peermsg.SplitBrainInfo) string {
 	return fmt.Sprintf(format+", and "+format, a.Server, a.Znodes, a.LastZxid, b.Server, b.Znodes, b.LastZxid)
 }
 
-// AfterRecovery corrects the advice in a text for an ensemble that has been recovered before.
-var AfterRecovery = strings.NewReplacer(
+// AfterRecovery corrects the advice in a reason for an ensemble that has been recovered before.
+func AfterRecovery(r health.Reason) health.Reason {
+	if recoverAgain(r.Text) == r.Text {
+		return r
+	}
+	all := r.Messages()
+	for i := range all {
+		all[i].Text = recoverAgain(all[i].Text)
+	}
+	r.Text = recoverAgain(r.Text)
+	return r.WithMessages(append(all, health.Message{Code: "recover_again"})...) // English needs no further sentence
+}
+
+var recoverAgain = strings.NewReplacer(
 	"'troupe ensemble recover'", "'troupe ensemble recover --again'",
 	"see 'troupe ensemble recover --help'", "use 'troupe ensemble recover --again': see its --help",
 ).Replace
 
 // WithDetails returns the reason with the given details in place of its remedy, if there are any.
-func (k Kind) WithDetails(details []string) health.Reason {
+func (k Kind) WithDetails(details []health.Reason) health.Reason {
 	if len(details) == 0 {
 		return k.New()
 	}
-	return health.Reason{Code: k.Code(), Text: reasonTexts[k].cause + "; " + strings.Join(details, "; ")}
+	r := health.Reason{Code: k.Code(), Text: reasonTexts[k].cause}.WithMessages(health.Message{Code: k.messageCode() + "_cause", Text: reasonTexts[k].cause})
+	for _, detail := range details {
+		r = r.Append("; ", detail)
+	}
+	return r
 }
 
 func (k Kind) format() string {
@@ -439,7 +455,8 @@ func (k Kind) format() string {
 // AllTemplates returns all reasons, with {} in place of each argument.
 func AllTemplates() (all []health.Reason) {
 	for k := range numKinds {
-		all = append(all, health.Reason{Code: k.Code(), Text: strings.ReplaceAll(k.format(), "%v", "{}")})
+		text := strings.ReplaceAll(k.format(), "%v", "{}")
+		all = append(all, health.Reason{Code: k.Code(), Text: text}.WithMessages(health.Message{Code: k.messageCode(), Text: text}))
 	}
 	return all
 }

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"troupe/cluster/health"
 )
 
 func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
@@ -15,6 +17,26 @@ func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 			t.Errorf("reason %d = %#v, want a unique line and a code in snake case", i, r)
 		}
 		seen[r.Text] = true
+	}
+}
+
+func TestMessages_HaveACodeOfTheirOwn(t *testing.T) {
+	seen := make(map[string]bool)
+	for _, r := range AllTemplates() {
+		code := r.Messages()[0].Code
+		if seen[code] {
+			t.Errorf("%q shares the message code %s, and would get another reason's translation: add it to variants", r.Text, code)
+		}
+		seen[code] = true
+	}
+}
+
+func TestMessages_WithholdErrors(t *testing.T) {
+	failure := errors.New("open /data/LOG: EOF")
+	for _, r := range []health.Reason{Restarting.New(failure), FromError(failure)} {
+		if messages := fmt.Sprint(r.Messages()); strings.Contains(messages, "EOF") || !strings.Contains(r.Text, "EOF") {
+			t.Errorf("text = %q and messages = %s, want the error only in the text", r.Text, messages)
+		}
 	}
 }
 

@@ -255,7 +255,7 @@ func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault,
 	case stall > stallTimeout:
 		return peermsg.DiskStalled, reason.DiskStalled.New(w.stalledDir(), stall.Round(time.Second))
 	case failed != nil && *failed != nil:
-		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: (*failed).Error()}
+		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: (*failed).Error()}.WithMessages(reason.FromError(*failed).Messages()...)
 	case c.Damage != nil:
 		return peermsg.DiskDamaged, reason.LatentCorruption.New(DescribeDamage(c.Damage), next)
 	}

@@ -128,6 +128,7 @@ const (
 	CauseLeaderUnreachable Cause = "leader_unreachable" // the previous leader crashed, hung or was partitioned
 	CauseLeaderLostQuorum  Cause = "leader_lost_quorum"
 	CauseLeaderStopped     Cause = "leader_stopped" // it was shut down gracefully
+	CauseLeaderFailed      Cause = "leader_failed"  // it restarted its replica after an internal failure
 	CauseOperator          Cause = "operator"
 	CauseLeaderRemoved     Cause = "leader_removed" // a membership change took its vote
 	CauseSlowDisk          Cause = "slow_disk"

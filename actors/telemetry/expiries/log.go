@@ -26,6 +26,8 @@ const (
 	maxPending = 10_000
 	// maxUserBytes limits the user names of one connection, which may have 8 KiB of them.
 	maxUserBytes = 512
+	// maxPathBytes limits the paths of one expiry.
+	maxPathBytes = 2048
 )
 
 // Report is what one server knows about one session. The JSON names, also of its parts, are part of the admin API.
@@ -43,6 +45,37 @@ type End struct {
 	Local         bool      `json:"local,omitempty"`  // the session was known only to this server
 	TimeoutMillis int64     `json:"timeout_ms"`       // as of the session's creation; 0 for a local session
 	Ephemerals    int       `json:"ephemerals"`
+	// Paths is empty except in a result of WithVisiblePaths.
+	Paths []string `json:"paths,omitempty"`
+
+	recorded  []recordedPath // the first of the ephemerals
+	pathBytes int
+}
+
+type recordedPath struct {
+	path            string
+	restrictingACLs [][]wire.ACL
+}
+
+// AddPath records an ephemeral, with the ACLs that restrict reading it and its ancestors. It returns false if there is no room.
+func (e *End) AddPath(path string, restrictingACLs [][]wire.ACL) bool {
+	const overhead = 40
+	e.pathBytes += overhead + len(path)
+	if e.pathBytes > maxPathBytes {
+		return false
+	}
+	e.recorded = append(e.recorded, recordedPath{path, restrictingACLs})
+	return true
+}
+
+// WithVisiblePaths returns a copy with those paths that a caller might have seen before the expiry.
+func (e End) WithVisiblePaths(sees func(restrictingACLs [][]wire.ACL) bool) *End {
+	for _, r := range e.recorded {
+		if sees(r.restrictingACLs) {
+			e.Paths = append(e.Paths, r.path)
+		}
+	}
+	return &e
 }
 
 // Decision is what the leader knew when it expired a session.

@@ -23,6 +23,7 @@ type Expiry struct {
 	TimeoutMillis int64          `json:"timeout_ms"`
 	LastHeard     *time.Time     `json:"last_heard"`
 	Ephemerals    int            `json:"ephemerals"`
+	Paths         []string       `json:"paths,omitempty"` // the first of the ephemerals that the caller may see
 	Connection    State          `json:"connection"`
 	LostLeader    *bool          `json:"server_lost_leader"`
 	Explanation   string         `json:"explanation"` // for people
@@ -63,7 +64,9 @@ func explain(reports []sourcedReport) Expiry {
 	var decision Decision
 	var last sourcedReport
 	for _, r := range reports {
-		end = cmp.Or(end, r.End)
+		if end == nil || r.End != nil && len(r.End.Paths) > len(end.Paths) { // a member may be of a release that records none
+			end = r.End
+		}
 		if r.Decision != nil && r.Decision.Generation >= decision.Generation {
 			decision = *r.Decision
 		}
@@ -71,7 +74,7 @@ func explain(reports []sourcedReport) Expiry {
 			last = r
 		}
 	}
-	x := Expiry{Time: end.Time.UTC(), Session: reports[0].Session.String(), Forced: end.Forced, Ephemerals: end.Ephemerals,
+	x := Expiry{Time: end.Time.UTC(), Session: reports[0].Session.String(), Forced: end.Forced, Ephemerals: end.Ephemerals, Paths: end.Paths,
 		TimeoutMillis: cmp.Or(decision.TimeoutMillis, end.TimeoutMillis), Connection: Unknown}
 	var facts []string
 	if end.Forced {

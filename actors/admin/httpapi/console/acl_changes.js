@@ -27,5 +27,5 @@ export function aclChangeParts({ replaced, unlisted, gains }) {
   const head = element('tr', null, ...['presentACL', 'znodes', 'example'].map((word) => element('th', { scope: 'col' }, say(word))));
   const table = element('table', null, element('thead', null, head), element('tbody', null, ...replaced.map(replacedRow)));
   const notes = unlisted ? [element('p', { class: 'note' }, say('unlistedACLs', number(unlisted)))] : [];
-  return [verdict, element('div', { id: 'subtree-replaced', tabindex: '0' }, table), ...notes];
+  return [verdict, element('div', { id: 'subtree-replaced' }, table), ...notes];
 }

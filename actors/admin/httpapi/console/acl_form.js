@@ -2,6 +2,7 @@
 // by plain HTTP has no crypto.subtle.
 import { openDialog } from './dialog.js';
 import { button, verbatim } from './dom.js';
+import { currentLogin } from './login.js';
 import { element, say } from './page.js';
 import { isWithin } from './paths.js';
 import { openSubtreeACL } from './subtree_dialog.js';
@@ -57,7 +58,7 @@ class EntryForm {
   adaptFields() {
     const scheme = this.scheme.value;
     this.id.disabled = scheme === 'world' || scheme === 'auth';
-    this.id.placeholder = scheme === 'auth' ? say('yourself') : examples[scheme] ?? '';
+    this.id.placeholder = scheme === 'auth' ? say('yourself', currentLogin().user) : examples[scheme] ?? '';
     this.passwordLabel.hidden = scheme !== 'digest';
     this.password.placeholder = this.hasOriginalID() ? say('keptPassword') : '';
   }
@@ -96,8 +97,10 @@ export function openACLForm(znode) {
   const descendants = element('input', { id: 'acl-descendants', type: 'checkbox' });
   const scope = element('label', { id: 'acl-descendants-label' }, descendants, say('alsoDescendants'));
   scope.hidden = !stat.num_children || isWithin(path, '/zookeeper');
-  list.addEventListener('input', () => { // the consent was for another ACL
-    consent.checked = false;
+  let isModified = false;
+  list.addEventListener('input', () => {
+    isModified = true;
+    consent.checked = false; // it was for another ACL
     lockout.hidden = true;
   });
   openDialog({
@@ -106,6 +109,7 @@ export function openACLForm(znode) {
     fields: [list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed'))), scope, lockout],
     action: say('save'),
     wide: true,
+    hasDraft: () => isModified,
     async act() {
       const wanted = entries.filter((entry) => entry.element.isConnected).map((entry) => entry.read());
       if (!wanted.length) throw new Error(say('emptyACL'));
@@ -117,8 +121,8 @@ export function openACLForm(znode) {
         consent.focus();
         return false;
       }
-      if (descendants.checked) openSubtreeACL(znode, preview.acl);
-      else await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion });
+      if (descendants.checked) openSubtreeACL(znode, preview.acl, wanted.some((entry) => entry.scheme === 'auth'));
+      else await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion, czxid: stat.czxid });
       return true;
     },
   });

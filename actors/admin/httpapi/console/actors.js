@@ -1,42 +1,36 @@
 // @ts-nocheck
-import { ask, askMember, byID, element, moment, number, say, watch } from './page.js';
+import { Feed } from './feed.js';
+import { askMembers } from './members.js';
+import { byID, element, moment, number, say } from './page.js';
+import { ask } from './requests.js';
 import { table } from './table.js';
 
 const every = 1000; // milliseconds between two updates
-const peerPatience = 1000; // milliseconds for which a member that hangs may hold up the page
 const units = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]];
 
 let wanted = ''; // the id of the server whose tree is shown; '' is this server
-const asking = new Map(); // the request in flight to each member. More would use up the browser's connections
 
-const following = watch(askAll, draw, clear, () => every);
-export const { leave } = following;
+const following = new Feed({ ask: askAll, draw, clear, regions: ['supervision', 'failures'], pause: every });
+export const leave = () => following.stop();
 
 // enter shows this server's actors, or those of the server whose id the address has behind #actors/.
 export function enter(path) {
   wanted = path.slice(1);
   byID('actors-servers').removeAttribute('data-drawn'); // the language may have changed
-  following.enter();
+  following.start();
 }
 
 // askAll returns the answers of this server and of the other members. One that is missing has only server and error.
 async function askAll() {
   const own = await ask('actors');
-  return [own, ...await Promise.all(own.peers.map(askPeer))];
-}
-
-function askPeer(server) {
-  if (!asking.has(server)) {
-    asking.set(server, askMember(server, 'actors').catch((e) => ({ server, error: e.message })).finally(() => asking.delete(server)));
-  }
-  const late = new Promise((resolve) => { setTimeout(resolve, peerPatience, { server, error: say('gone') }); });
-  return Promise.race([asking.get(server), late]);
+  const others = await askMembers(own.peers.map((id) => ({ id })), 'actors', (askMember) => askMember('actors'));
+  return [own, ...others.map(({ id, answer, failure }) => answer ?? { server: id, error: failure })];
 }
 
 function draw(answers) {
   const shown = answers.find((a) => String(a.server) === wanted) ?? answers[0];
   drawServers(answers.map((a) => a.server).sort((a, b) => a - b), shown.server);
-  byID('actors-missing').textContent = shown.error ? say('notIncluded', shown.server, shown.error) : '';
+  byID('actors-missing').textContent = shown.error ?? '';
   table('supervision', ['actor', 'supervisor', 'actorAge', 'mailbox', 'messageRate', 'busyShare', 'failureCount'], (shown.actors ?? []).map(actorRow));
   drawFailures(answers);
 }

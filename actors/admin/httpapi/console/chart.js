@@ -36,7 +36,7 @@ export function chart(title, all, series, minutes) {
   const plot = svg('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' });
   plot.append(...[0, 50].map((y) => svg('line', { x1: 0, x2: 100, y1: y, y2: y })), ...keys.flatMap((key, i) => lines(samples, key, top, span, `series${i}`)));
   const legend = keys.map((key, i) => {
-    const latest = samples.at(-1)?.[key] ?? null;
+    const latest = samples.find((sample) => sample.ago === 0)?.[key] ?? null;
     return element('span', { class: `series${i}` }, `${series[key]} `, element('b', null, latest === null ? '–' : short(latest)));
   });
   const labels = (name, texts) => element('div', { class: name, 'aria-hidden': 'true' }, ...texts.map((text) => element('span', null, text)));

@@ -1,7 +1,10 @@
 // Package console serves the web console: pages for the ensemble, sessions, the tree, load, actors and events. The files are
 // embedded in the binary, and get their data from the admin server's commands.
 //
-//	index.html -> console.js -> ensemble.js, sessions.js, tree.js, load.js, actors.js, events.js -> page.js -> /commands/...
+//	index.html -> console.js -> ensemble.js, sessions.js, tree.js, load.js, actors.js, events.js -> feed.js -> requests.js
+//
+// A page gets all that it shows from feeds, which date an answer that is not current, and drop it when the login changes.
+// requests.js binds each request to the login that the page shows.
 //
 // The Tree page (tree.js) has a model (tree_model.js), two panes (tree_view.js, znode_pane.js), and its own routes below
 // /console (tree_api.js); subtree_dialog.js drives the changes of whole subtrees. '.ci/run javascript' checks the types

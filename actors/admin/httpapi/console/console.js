@@ -2,9 +2,12 @@
 import * as actors from './actors.js';
 import * as ensemble from './ensemble.js';
 import * as events from './events.js';
+import { review } from './feed.js';
 import { drawOutage, followHealth } from './health.js';
 import * as load from './load.js';
-import { byID, chooseLanguage, firstLanguage, place, say, switchLanguage, trouble } from './page.js';
+import { followLogin } from './login.js';
+import './login_buttons.js';
+import { byID, chooseLanguage, firstLanguage, place, say, switchLanguage } from './page.js';
 import * as sessions from './sessions.js';
 import * as tree from './tree.js';
 
@@ -15,7 +18,7 @@ let current = '';
 function show() {
   const { name, path } = place();
   const next = Object.hasOwn(pages, name) ? name : 'ensemble';
-  if (current && current !== next) pages[current].leave?.();
+  if (current && current !== next) pages[current].leave();
   current = next;
   const lost = document.activeElement.closest('main section') && !byID(`${current}-page`).contains(document.activeElement);
   for (const page of Object.keys(pages)) byID(`${page}-page`).hidden = page !== current;
@@ -25,9 +28,9 @@ function show() {
   }
   document.title = `${say(current)} – Troupe`;
   if (lost) document.querySelector(`#${current}-page h1`).focus();
-  trouble();
   drawOutage(current);
   pages[current].enter(path);
+  review();
 }
 
 chooseLanguage(firstLanguage());
@@ -40,5 +43,6 @@ byID('skip').addEventListener('click', (event) => {
   byID('main').focus();
 });
 addEventListener('hashchange', show);
+followLogin();
 show();
-followHealth(() => pages[current].enter(place().path));
+followHealth();

@@ -60,30 +60,19 @@ export function redraw(container, state, build) {
 }
 
 /**
- * poller repeats a task until that returns false. It pauses for longer if the server is slow, and while the tab is hidden.
- * The task must drop its answer unless isCurrent() holds.
- * @param {number} minPause milliseconds
- * @param {(isCurrent: () => boolean) => Promise<boolean>} task
+ * patch gives an element new children, and keeps those that have not changed, so that an update neither ends a selection of
+ * text nor swallows a click. A control that is kept has its old listeners.
+ * @param {Element} parent
+ * @param {Node[]} children
  */
-export function poller(minPause, task) {
-  const maxPause = 10000;
-  let timer = 0;
-  let generation = 0;
-  function stop() {
-    clearTimeout(timer);
-    generation++;
-  }
-  function tick() {
-    if (document.hidden) timer = setTimeout(tick, minPause);
-    else restart();
-  }
-  async function restart() {
-    stop();
-    const mine = generation;
-    const began = performance.now();
-    const again = await task(() => mine === generation);
-    const pause = Math.min(Math.max(minPause, 5 * (performance.now() - began)), maxPause);
-    if (again && mine === generation) timer = setTimeout(tick, pause);
-  }
-  return { restart, stop };
+export function patch(parent, children) {
+  const old = [...parent.childNodes];
+  children.forEach((child, i) => {
+    const before = old[i];
+    if (!before) parent.append(child);
+    else if (before.isEqualNode(child)) return;
+    else if (before instanceof Element && before.cloneNode().isEqualNode(child.cloneNode())) patch(before, [...child.childNodes]);
+    else before.replaceWith(child);
+  });
+  old.slice(children.length).forEach((child) => child.remove());
 }

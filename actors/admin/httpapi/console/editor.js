@@ -1,8 +1,10 @@
 // The editor of a znode's data.
-import { explain, openDialog } from './dialog.js';
+import { openDialog } from './dialog.js';
 import { diffLines, drawDiff } from './diff.js';
-import { button, verbatim } from './dom.js';
+import { button, setText, verbatim } from './dom.js';
+import { currentLogin, logins } from './login.js';
 import { bytes, element, say } from './page.js';
+import { explain } from './requests.js';
 import { readZnode, saveEdit } from './tree_api.js';
 import { compactJSON, decodeValue, editable, encodeValue, formatJSON, isJSON, jsonError } from './value.js';
 
@@ -28,11 +30,34 @@ export const editors = new Map();
 
 export const hasUnsavedEdits = () => [...editors.values()].some((editor) => editor.isModified());
 
+/**
+ * drafts has the unsaved editors of logins that have ended, by their users' identities. They are not in the document.
+ * @type {Map<string | undefined, Editor[]>}
+ */
+const drafts = new Map();
+
+function swapDrafts() {
+  for (const editor of editors.values()) {
+    editor.element.remove();
+    if (editor.isModified()) drafts.set(editor.author, [...drafts.get(editor.author) ?? [], editor]);
+  }
+  editors.clear();
+  const { identity } = currentLogin();
+  for (const editor of drafts.get(identity) ?? []) editors.set(editor.base.znode.path, editor);
+  drafts.delete(identity);
+}
+
+logins.addEventListener('change', swapDrafts);
 addEventListener('beforeunload', (event) => {
   if (hasUnsavedEdits()) event.preventDefault();
 });
 
 export class Editor {
+  author = currentLogin().identity;
+
+  /** @type {string | undefined} */
+  sent; // the data of the last attempt to save, whose reply may have been lost
+
   /**
    * @param {Znode} znode
    * @param {Value} value
@@ -46,8 +71,9 @@ export class Editor {
     this.area.value = this.form.text;
     this.area.setSelectionRange(0, 0);
     this.failure = element('p', { class: 'bad', role: 'alert' });
+    this.conflictText = element('span');
     this.conflict = element('p', { id: 'edit-conflict', class: 'caution', role: 'status', hidden: '' },
-      element('span', { 'data-word': 'changedMeanwhile' }, say('changedMeanwhile')), button('compareWithCurrent', () => this.attempt(this.reviewAgainstCurrent)));
+      this.conflictText, button('compareWithCurrent', () => this.attempt(this.reviewAgainstCurrent)));
     const layouts = this.form.isHex ? [] : [button('formatJSON', () => this.layOut(formatWhole)), button('compactJSON', () => this.layOut(compactJSON))];
     const notes = [this.form.isHex ? 'asHex' : '', value.packing === 'gzip' ? 'staysGzip' : ''].filter(Boolean);
     this.element = element('div', { class: 'editor' },
@@ -77,6 +103,8 @@ export class Editor {
    */
   observe(current) {
     this.conflict.hidden = current.stat.mzxid === this.base.znode.stat.mzxid;
+    const isOwnChange = (current.data ?? '') === this.sent && current.stat.czxid === this.base.znode.stat.czxid;
+    setText(this.conflictText, say(isOwnChange ? 'savedAfterAll' : 'changedMeanwhile'));
   }
 
   close() {
@@ -133,6 +161,7 @@ export class Editor {
     if (edited === base.form.text) throw new Error(say('unchanged'));
     const content = this.form.toBytes(edited);
     const data = await encodeValue(content, base.value.packing);
+    if (!this.element.isConnected) return; // the login has ended meanwhile
     const broken = isJSON(base.value.text ?? '') ? jsonError(new TextDecoder().decode(content)) : '';
     const overwrites = base !== this.base;
     const { lines, note } = compare(base.form.text, edited);
@@ -145,10 +174,9 @@ export class Editor {
       action: say(cautions.length ? 'saveAnyway' : 'save'),
       dangerous: cautions.length > 0,
       wide: true,
-      async act() {
-        // The version alone would not notice that the znode was deleted and created again.
-        if ((await readZnode(path)).stat.czxid !== stat.czxid) throw new Error(say('why -103'));
-        await saveEdit({ do: 'set', path, data, version: stat.version });
+      act: () => {
+        this.sent = data;
+        return saveEdit({ do: 'set', path, data, version: stat.version, czxid: stat.czxid });
       },
       onDone: () => this.close(),
     });

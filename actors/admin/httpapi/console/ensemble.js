@@ -1,9 +1,12 @@
 // @ts-nocheck
 import { eventRows } from './events.js';
-import { setText } from './dom.js';
+import { patch, setText } from './dom.js';
+import { Feed } from './feed.js';
 import { drawHealth, fetchHealth, noteIfOverdue } from './health.js';
+import { messageLine } from './messages.js';
 import { drawCharts, fetchOverview, onSpanChange, resourceLine, resources } from './overview.js';
-import { ask, byID, bytes, element, moment, number, request, say, translate, watch } from './page.js';
+import { byID, bytes, element, moment, number, say } from './page.js';
+import { ask, request } from './requests.js';
 
 const every = 2000; // milliseconds between two updates, as between the server's samples
 const old = 10000; // milliseconds after which the leader's report counts as stale
@@ -15,27 +18,31 @@ let lastServers = []; // the members in the last answer, which outlive it
 let overview = null; // the members' last overview
 
 // The members are asked separately, because one that hangs must not delay the news that it is down.
-const thisServer = watch(question, draw, silent, () => every);
-const members = watch(askMembers, drawMembers, () => {}, () => every);
+const thisServer = new Feed({ ask: question, draw, clear, drawOutdated, regions: ['role', 'checks', 'figures', 'servers'], pause: every });
+const members = new Feed({ ask: askMembers, draw: drawMembers, clear: clearMembers, drawOutdated: ageCharts, regions: ['charts', 'latest-events'], pause: every });
 
 export function enter() {
-  thisServer.enter();
-  members.enter();
+  thisServer.start();
+  members.start();
 }
 
 export function leave() {
-  thisServer.leave();
-  members.leave();
+  thisServer.stop();
+  members.stop();
 }
 
-onSpanChange(members.enter);
+onSpanChange(() => members.start());
 
 async function question() {
   // /readyz may wait for a slow disk, which is no sign of a hung server.
-  const [ready, [health, monitor]] = await Promise.all([request('../readyz'),
+  const [{ checks }, [health, monitor]] = await Promise.all([request('../readyz', { headers: { Accept: 'application/vnd.troupe.checks+json' } }),
     noteIfOverdue(Promise.all([fetchHealth(), ask('monitor').catch(notServing)]), silent)]);
   const [view, self] = await noteIfOverdue(Promise.all([ask('servers'), ask('zabstate')]), silent);
-  return { ready: ready.text, health, monitor, view, self };
+  return { checks, health, monitor, view, self };
+}
+
+function drawOutdated() {
+  if (own && thisServer.failure) silent();
 }
 
 async function askMembers() {
@@ -50,10 +57,24 @@ function drawMembers([answer, { events }]) {
   if (own) drawServers(own.view, own.health);
 }
 
+function clearMembers() {
+  overview = null;
+  for (const id of ['charts', 'charts-note', 'latest-events']) byID(id).replaceChildren();
+}
+
+function ageCharts(age) {
+  drawCharts(overview, age);
+  for (const line of document.querySelectorAll('#servers .resources')) line.remove();
+}
+
 // silent clears the page while the server does not answer. Only the members' addresses and consoles remain.
 function silent() {
-  own = null;
   drawHealth(null);
+  clear();
+}
+
+function clear() {
+  own = null;
   setText(byID('role'), '');
   for (const id of ['checks', 'figures', 'servers-note']) byID(id).replaceChildren();
   replaceServers(lastServers.filter((server) => server.listed).map((server) => element('li', null,
@@ -77,17 +98,23 @@ function notServing(e) {
 }
 
 function draw(answers) {
-  const { ready, health, monitor, view, self } = answers;
+  const { checks, health, monitor, view, self } = answers;
   own = answers;
   lastServers = view.servers;
   drawHealth(health);
   drawServers(view, health);
-  setText(byID('role'), say(monitor?.server_state ?? 'none', view.leader_id));
-  const checks = [...ready.matchAll(/^\[([-+!])\] ([^:]+): (.*)$/gm)]
-    .filter(([, sign, , why]) => ![...health.problems, ...health.warnings].includes(why) && (sign !== '+' || monitor)); // the banner has those, and ticks would distract from an outage
-  byID('checks').replaceChildren(...checks.map(([, sign, what, why]) =>
-    element('li', { class: { '+': 'good', '-': 'bad', '!': 'warn' }[sign] }, `${{ '+': '✓', '-': '✗', '!': '⚠' }[sign]} ${say(`check ${what}`)}${sign === '+' ? '' : `: ${translate(why)}`}`)));
+  setText(byID('role'), say(roleOf(monitor, health), view.leader_id));
+  const inBanner = ({ messages }) => messages.every((m) => health.messages.some((shown) => shown.code === m.code && (m.code || shown.text === m.text)));
+  const shown = checks.filter((c) => (c.state === 'ok' ? monitor : !inBanner(c))); // ticks would distract from an outage
+  patch(byID('checks'), shown.map(({ name, state, messages }) => element('li', { class: { ok: 'good', failed: 'bad', warning: 'warn' }[state] },
+    `${{ ok: '✓', failed: '✗', warning: '⚠' }[state]} ${say(`check ${name}`)}`, ...messages.flatMap((m, i) => [i ? '. ' : ': ', messageLine(m)]))));
   byID('figures').replaceChildren(...(monitor ? figures(monitor, self.last_zxid ?? view.last_zxid) : []));
+}
+
+// roleOf does not name a role that a partitioned server keeps for a while.
+function roleOf(monitor, health) {
+  const role = monitor?.server_state ?? 'none';
+  return role === 'unknown' || (health.leader_id < 0 && ['leader', 'follower', 'observer'].includes(role) && !health.follows_zookeeper) ? 'noQuorum' : role;
 }
 
 function figures(m, zxid) {
@@ -115,11 +142,12 @@ function clientAddresses(its, member) {
 }
 
 function drawServers(view, health) {
-  const led = view.servers.some((server) => server.leads);
+  const led = health.leader_id >= 0 && view.servers.some((server) => server.leads); // a partitioned server keeps its role for a while
+  const current = members.isOutdated() ? null : overview;
   const rows = view.servers.map((server) => {
     const notes = [server.this && say('here'), server.learner_type === 'observer' && say('observes')].filter(Boolean);
     const member = health.members.find((m) => m.id === server.id);
-    const its = overview?.servers.find((s) => s.id === server.id)?.overview;
+    const its = current?.servers.find((s) => s.id === server.id)?.overview;
     const [address, otherAddress] = [clientAddresses(its, member), server.listed ? say('quorumAt', server.server_addresses.join(', ')) : say('unlisted')].filter(Boolean);
     if (otherAddress) notes.push(otherAddress);
     const diskProblem = member?.state.startsWith('disk_') && say(`state ${member.state}`);
@@ -127,22 +155,22 @@ function drawServers(view, health) {
     if (member?.version) notes.push(member.version);
     if (diskProblem && server.leads) notes.push(element('span', { class: 'bad' }, diskProblem));
     const well = member ? member.state === 'serving' : behind === say('current');
-    const state = server.leads || server.led ? element('span', { class: `lag ${server.leads ? 'leader' : ''}` }, say(server.leads ? 'leads' : 'led'))
+    const state = server.leads || server.led ? element('span', { class: `lag ${server.leads && led ? 'leader' : ''}` }, say(server.leads && led ? 'leads' : 'led'))
       : element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind));
     if (server.console && !server.this) notes.push(consoleLink(server));
     const stop = led && member && member.state !== 'down' ? [element('span', { class: `stop ${member.safe_to_stop ? 'safe' : 'unsafe'}` }, say(member.safe_to_stop ? 'safeToStop' : 'unsafeToStop'))] : [];
     return element('li', null, element('b', null, String(server.id)), element('span', { class: 'address' }, address), state,
       ...(notes.length ? [element('span', { class: 'notes' }, ...notes.flatMap((note, i) => (i ? [' · ', note] : [note])))] : []), ...stop, ...(its ? [resourceLine(its)] : []));
   });
-  const standalone = !rows.length && overview?.servers[0].overview;
+  const standalone = !rows.length && current?.servers[0].overview;
   setText(byID('servers-title'), say(led || !rows.length ? 'servers' : 'serversThen'));
   replaceServers(rows.length ? rows : [element('li', null, say('alone'))]);
-  byID('servers-note').textContent = [standalone && [clientAddresses(standalone), ...resources(standalone)].filter(Boolean).join(' · '), note(view), view.held && say('held'), view.last_change && say('lastChange', view.last_change)].filter(Boolean).join(' ');
+  byID('servers-note').textContent = [standalone && [clientAddresses(standalone), ...resources(standalone)].filter(Boolean).join(' · '), note(view, led), view.held && say('held'), view.last_change && say('lastChange', view.last_change)].filter(Boolean).join(' ');
 }
 
 // note returns the source and the age of the members' states.
-function note(view) {
-  const leader = view.servers.find((server) => server.leads); // there is none while this server is cut off
+function note(view, led) {
+  const leader = led && view.servers.find((server) => server.leads); // there is none while this server is cut off
   if (!leader) return view.told_ms === null ? '' : say('lagThen', moment(Date.now() - view.told_ms));
   if (leader.this) return '';
   return say(view.told_ms === null || view.told_ms > old ? 'lagUnknown' : 'lagTold', view.leader_id);

@@ -1,7 +1,10 @@
 // @ts-nocheck
-import { ask, byID, element, moment, number, say, stored, translate, watch } from './page.js';
+import { Feed } from './feed.js';
+import { messageLine } from './messages.js';
+import { byID, element, moment, number, say, stored } from './page.js';
+import { ask } from './requests.js';
 
-const every = 5000; // milliseconds between two updates
+const every = 3000; // milliseconds between two updates
 const pageSize = 100;
 const kinds = ['', 'election', 'member', 'repair', 'upgrade', 'overload', 'expiry', 'operator']; // '' is all of them
 
@@ -9,8 +12,13 @@ let kind = '';
 let limit = pageSize;
 let drawn = ''; // the answer that is shown; an equal one is not drawn again, which keeps the selection of text
 
-const following = watch(() => ask(`events?kind=${kind}&limit=${limit}`), draw, () => {}, () => every);
-export const { leave } = following;
+const following = new Feed({ ask: () => ask(`events?kind=${kind}&limit=${limit}`), draw, clear, regions: ['events-list'], pause: every });
+export const leave = () => following.stop();
+
+function clear() {
+  drawn = '';
+  for (const id of ['events-missing', 'events-list']) byID(id).replaceChildren();
+}
 
 // enter shows the events, or only those of the kind that the address has behind #events/.
 export function enter(wanted) {
@@ -23,7 +31,7 @@ export function enter(wanted) {
     return b;
   }));
   if (focused) document.querySelector('#events-kinds [aria-pressed=true]').focus();
-  following.enter();
+  following.start();
 }
 
 function draw(answer) {
@@ -45,8 +53,9 @@ export function eventRows(events) {
 // describe returns an event's sentence in the chosen language, and below it the server's own detail.
 function describe(e) {
   const word = `event ${e.code}`;
-  let text = say(word, e.server, e.code === 'sessions_expired' ? number(e.count) : e.epoch, e.detail);
-  let detail = e.detail && !text.includes(e.detail) && translate(e.detail);
+  let text = say(word, e.server, e.code === 'sessions_expired' ? number(e.count) : e.epoch, e.detail, say(e.reported_by.length > 1 ? 'reporters' : 'reporter', e.reported_by.join(', ')));
+  const quotesError = e.code === 'member_disconnected' || e.cause === 'leader_unreachable' || e.cause === 'other'; // 'troupe events' has it
+  let detail = e.detail && !quotesError && !e.messages && !text.includes(e.detail) && e.detail;
   if (text === word) { // a code of another release
     text = say(`event other ${e.kind}`, e.server);
     detail ||= e.code;
@@ -55,10 +64,10 @@ function describe(e) {
   if (e.count > 1 && e.kind !== 'expiry') text += ` ${e.first_time ? say('timesSince', number(e.count), moment(Date.parse(e.first_time))) : say('times', number(e.count))}`;
   const users = e.os_user || e.users?.join(', ');
   const notes = [detail, e.path, users && say('eventBy', users), e.by && say('eventFrom', e.by)].filter(Boolean);
-  return [text, ...(notes.length ? [element('div', { class: 'note' }, stored(notes.join(' · ')))] : [])];
+  return [text, ...(e.messages ?? []).map((m) => element('div', { class: 'note' }, messageLine(m))), ...(notes.length ? [element('div', { class: 'note' }, stored(notes.join(' · ')))] : [])];
 }
 
 byID('events-more').addEventListener('click', () => {
   limit += 5 * pageSize;
-  following.enter();
+  following.start();
 });

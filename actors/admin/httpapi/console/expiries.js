@@ -1,43 +1,52 @@
 // The recent expiries on the Sessions page, as 'troupe sessions --expired' lists them.
-import { explain } from './dialog.js';
-import { redraw, setText } from './dom.js';
-import { byID, element, moment, number, say, send, stored } from './page.js';
+import { inputByID, patch, redraw, setText } from './dom.js';
+import { Feed } from './feed.js';
+import { failureLines, silentMember } from './members.js';
+import { byID, element, moment, number, say, stored } from './page.js';
+import { send } from './requests.js';
 
 /**
  * @typedef {{time: string, session: string, forced: boolean, address: string, users: string[] | null, server: number | null,
  *   timeout_ms: number, last_heard: string | null, ephemerals: number, connection: string, server_lost_leader: boolean | null,
- *   explanation: string}} Expiry A field that no server knows is null or empty.
+ *   paths?: string[]}} Expiry A field that no server knows is null or empty.
  */
 
 const maxExpiries = 100; // shown at a time; the filter finds the others
+const maxShownPaths = 3; // of one expiry
 
-/** @type {{servers: {id: number, error?: string}[], sessions: Expiry[], failure?: string} | null} */
+/** @typedef {{servers: {id: number, error?: string}[], sessions: Expiry[]} | null} Answer */
+
+/** @type {Answer} */
 let answer = null;
-let visit = 0;
 
-export async function loadExpiries() {
-  const mine = ++visit;
-  const latest = await send('expiries').catch((e) => ({ servers: [], sessions: [], failure: explain(e) }));
-  if (mine === visit) answer = latest;
+/** @param {Answer} latest */
+function show(latest) {
+  answer = latest;
+  drawExpiries();
 }
 
-/** @param {string} wanted a part of a session, an address or a user, in lower case */
-export function drawExpiries(wanted) {
-  if (!answer) return;
-  const { servers, sessions, failure } = answer;
-  const some = sessions.filter((x) => [x.session, x.address, ...(x.users ?? [])].some((text) => text.toLowerCase().includes(wanted))).reverse();
+/** expiriesFeed needs no leader: each server keeps its own record. */
+export const expiriesFeed = new Feed({ ask: () => send('expiries'), draw: show, clear: () => show(null), regions: ['expiries-list'], pause: 3000 });
+
+export const filterText = () => inputByID('sessions-filter').value.trim().toLowerCase();
+
+export function drawExpiries() {
+  const { servers = [], sessions = [] } = answer ?? {};
+  const wanted = filterText();
+  const some = sessions.filter((x) => [x.session, x.address, ...(x.users ?? []), ...(x.paths ?? [])].some((text) => text.toLowerCase().includes(wanted))).reverse();
   const shown = some.slice(0, maxExpiries);
-  const problems = failure ? [failure] : servers.filter((s) => s.error).map((s) => say('notIncluded', s.id, s.error));
-  byID('expiries-missing').replaceChildren(...problems.map((text) => element('p', { class: 'bad' }, text)));
-  setText(byID('expiries-note'), failure ? '' : sessions.length ? say('expiriesShown', number(shown.length), number(sessions.length)) : say('noExpiries'));
+  const unsearched = wanted.includes('/') ? sessions.filter((x) => x.ephemerals > (x.paths?.length ?? 0) && !some.includes(x)).length : 0;
+  const notes = [sessions.length ? say('expiriesShown', number(shown.length), number(sessions.length)) : say('noExpiries'), unsearched ? say('expiriesUnsearched', number(unsearched)) : ''];
+  patch(byID('expiries-missing'), failureLines(servers.filter((s) => s.error).map((s) => silentMember(s.id))));
+  setText(byID('expiries-note'), answer ? notes.join(' ').trim() : '');
   setText(byID('to-expiries'), say('toExpiries', number(some.length)));
   byID('to-expiries').hidden = !some.length;
   byID('expiries-list').hidden = !shown.length;
-  redraw(byID('expiries-list'), shown, () => [
+  redraw(byID('expiries-list'), [shown, wanted], () => [
     element('thead', null, element('tr', null, ...columns.map(({ word, style }) => element('th', { scope: 'col', class: style }, say(word))))),
     ...shown.map((x) => element('tbody', null,
       element('tr', null, ...columns.map(({ cell, style }) => element('td', { class: style }, cell(x)))),
-      element('tr', { class: 'facts' }, element('td', { colspan: String(columns.length) }, ...explanation(x))))),
+      element('tr', { class: 'facts' }, element('td', { colspan: String(columns.length) }, explanation(x), ...deletedPaths(x, wanted))))),
   ]);
 }
 
@@ -52,18 +61,20 @@ const columns = [
   { word: 'expiredAt', style: 'time', cell: (x) => element('time', { datetime: x.time }, moment(Date.parse(x.time))) },
 ];
 
-/**
- * explanation returns the server's explanation. Another language gets a summary from the fields before it, because the server's
- * text may quote an error of the operating system.
- * @param {Expiry} x
- */
+/** @param {Expiry} x */
 function explanation(x) {
   const heard = x.last_heard ? say('lastHeard', moment(Date.parse(x.last_heard))) : '';
-  const sentence = `${x.explanation.charAt(0).toUpperCase()}${x.explanation.slice(1)}.`;
-  if (document.documentElement.lang === 'en') return [stored(`${sentence} ${heard}`)];
   const leader = x.server_lost_leader === null ? '' : say(x.server_lost_leader ? 'expiry lost leader' : 'expiry had leader', x.server);
-  const summary = [x.forced ? say('expiry forced') : '', say(`expiry ${x.connection}`), leader, heard].filter(Boolean).join(' ');
-  return [summary, element('div', { class: 'note', lang: 'en' }, stored(sentence))];
+  return [x.forced ? say('expiry forced') : '', say(`expiry ${x.connection}`), leader, heard].filter(Boolean).join(' ');
+}
+
+/** @type {(x: Expiry, wanted: string) => HTMLElement[]} */
+function deletedPaths({ paths = [], ephemerals }, wanted) {
+  /** @param {string} path */
+  const rank = (path) => Number(!path.toLowerCase().includes(wanted));
+  const some = paths.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxShownPaths);
+  const more = ephemerals > some.length ? ` ${say('more', number(ephemerals - some.length))}` : '';
+  return some.length ? [element('div', null, `${say('expiryDeleted')} `, stored(some.join(', ')), more)] : [];
 }
 
 byID('to-expiries').addEventListener('click', () => {

@@ -1,20 +1,17 @@
 // @ts-nocheck
-import { setText } from './dom.js';
-import { byID, element, number, request, say, setStandalone, translate } from './page.js';
+import { patch, setText } from './dom.js';
+import { setServerState } from './feed.js';
+import { messageItems } from './messages.js';
+import { byID, element, number, say, setStandalone } from './page.js';
+import { Refused, request } from './requests.js';
 
-const every = 3000; // milliseconds between two updates of the header
+const every = 2000; // milliseconds between two updates of the header
 const answerTimeout = 2000; // milliseconds without an answer after which the last health is no longer shown
 const signs = { healthy: '✓', degraded: '⚠', unavailable: '✗', unreachable: '✗' };
 
 // fetchHealth returns the ensemble's health as this server sees it. An unavailable ensemble has a report, too.
 export async function fetchHealth() {
-  const { text } = await request('../health');
-  let health;
-  try {
-    health = JSON.parse(text);
-  } catch {
-    throw new Error(text.trim());
-  }
+  const health = await request('../health');
   setStandalone(Boolean(health.standalone));
   return health;
 }
@@ -40,24 +37,6 @@ function summary(h) {
   return `${say('healthyVoters', number(h.healthy_voters), number(h.voters))} ${h.failure_tolerance ? say('tolerates', number(h.failure_tolerance)) : say('toleratesNone')}`;
 }
 
-// reasonLines splits a reason into a line for each server. The summary in parentheses at its end goes to the first line.
-function reasonLines(reason) {
-  const [, text, summary] = reason.match(/^(.*?)( \([^()]*\))?$/s);
-  const lines = text.split(/; (?=server -?\d+: |-?\d+번)/);
-  lines[0] += summary ?? '';
-  return lines;
-}
-
-// problems returns a line for each member that is not healthy or, without a leader, this server's reason.
-function problems(h) {
-  if (h.leader_id < 0) return h.problems.flatMap((why) => reasonLines(translate(why)));
-  const members = h.members.filter((m) => m.state !== 'serving').map((m) => say(`member ${m.state}`, m.id, number(m.lag_ms / 1000)));
-  const voters = h.members.filter((m) => m.voter);
-  const links = voters.flatMap((m) => voters.filter((peer) => m.id < peer.id && m.unlinked?.includes(peer.id)).map((peer) => say('unlinked', m.id, peer.id)));
-  const lines = [...members, ...links, ...(h.non_members ?? []).map((id) => say('nonMember', id))];
-  return lines.length ? lines : h.problems.map(translate); // such as too few voters
-}
-
 // drawHealth draws the banner of the ensemble's page. h is null while this server does not answer.
 export function drawHealth(h) {
   const status = h?.status ?? 'unreachable';
@@ -65,9 +44,7 @@ export function drawHealth(h) {
   byID('health').className = status;
   setText(byID('health-title'), `${signs[status]} ${say(`title ${status}`)}`);
   setText(byID('health-summary'), h ? summary(h) : say('askAnother'));
-  const upgrading = h?.members.some((m) => m.max_cluster_version > h.cluster_version) && h.cluster_version_held && h.cluster_version > 0;
-  const lines = h ? [...problems(h), ...h.warnings.map(translate), ...(upgrading ? [say('versionHeld', h.cluster_version)] : [])] : [];
-  byID('health-problems').replaceChildren(...lines.map((line) => element('li', null, line)));
+  patch(byID('health-problems'), messageItems(h?.messages ?? []));
 }
 
 let outage = null; // the last report, if the ensemble was unavailable
@@ -82,24 +59,31 @@ export function drawOutage(name = page) {
   if (!shown) return;
   setText(byID('outage-title'), `${signs.unavailable} ${say('title unavailable')}`);
   setText(byID('outage-summary'), summary(outage));
-  const lines = problems(outage);
-  if (byID('outage-problems').textContent !== lines.join('')) byID('outage-problems').replaceChildren(...lines.map((line) => element('li', null, line)));
+  patch(byID('outage-problems'), messageItems(outage.messages));
   const effect = say(`outage ${page}`);
   if (byID('outage-effect').firstChild?.textContent !== effect) {
     byID('outage-effect').replaceChildren(effect, ...(page === 'events' ? [] : [' ', element('a', { href: '#events' }, say('whatHappened'))]));
   }
 }
 
-// followHealth keeps the header and the explanation of an outage up to date, on every page. It calls reload when an
-// outage begins or ends.
-export async function followHealth(reload) {
-  if (!document.hidden) {
-    const h = await noteIfOverdue(fetchHealth(), () => drawBadge('unreachable')).catch(() => null);
-    const before = outage;
-    outage = h?.status === 'unavailable' ? h : null;
-    drawBadge(h?.status ?? 'unreachable');
+// followHealth keeps the header and the explanation of an outage up to date, on every page.
+export async function followHealth() {
+  function silent() {
+    outage = null; // its explanation is no longer known to hold
+    drawBadge('unreachable');
     drawOutage();
-    if (!before !== !outage && page !== 'ensemble') reload();
+    setServerState({ isSilent: true });
   }
-  setTimeout(followHealth, every, reload);
+  if (!document.hidden) {
+    try {
+      const h = await noteIfOverdue(fetchHealth(), silent);
+      outage = h.status === 'unavailable' ? h : null;
+      drawBadge(h.status);
+      drawOutage();
+      setServerState({ isSilent: false, hasLeader: !outage });
+    } catch (e) {
+      if (!(e instanceof Refused && e.reason === 'login')) silent();
+    }
+  }
+  setTimeout(followHealth, every);
 }

@@ -1,12 +1,13 @@
 // The Load page. Its first screen answers who causes the load, what fails, and what fills the tree.
-import { explain } from './dialog.js';
-import { poller, redraw, shortened } from './dom.js';
+import { redraw, shortened } from './dom.js';
+import { Feed } from './feed.js';
 import { Card } from './load_card.js';
 import { Counters } from './load_counters.js';
-import { currentUser, forLogin } from './login.js';
-import { ask, byID, bytes, element, moment, number, Refused, say, send, stored, treeHash, trouble } from './page.js';
+import { forLogin } from './login.js';
+import { askMembers, failureLines, listMembers, silentMember } from './members.js';
+import { byID, bytes, element, moment, number, say, stored, treeHash } from './page.js';
 import { parentOf } from './paths.js';
-import { listMembers } from './watches.js';
+import { ask, explain, Refused, send } from './requests.js';
 
 /** @import { Counter } from './load_counters.js' */
 
@@ -125,8 +126,9 @@ function namespaces() {
 const distinctSubtrees = (all) => all.filter((s) => !all.some((child) => parentOf(child.path) === s.path && child.bytes >= 0.9 * s.bytes));
 
 function draw() {
-  const missing = new Map([...counters.missing(), ...(top?.servers ?? [])].filter((s) => s.error).map((s) => [s.id, say('notIncluded', s.id, s.error)]));
-  redraw(byID('top-missing'), [...missing], () => [...missing.values()].map((text) => element('p', { class: 'bad' }, text)));
+  const missing = new Map((top?.servers ?? []).filter((s) => s.error).map((s) => [s.id, silentMember(s.id)]));
+  for (const { id = 0, failure = '' } of counters.failures()) missing.set(id, failure);
+  redraw(byID('top-missing'), [...missing], () => failureLines([...missing.values()]));
   /** @param {unknown[]} shown */
   const topNote = (shown) => top?.refusal ?? (Boolean(top) && !shown.length && say('noLoad'));
   clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => c.client === hiddenUsers) && say(forLogin('hiddenUsersNote'))]);
@@ -140,47 +142,60 @@ function draw() {
 
 /** @returns {Promise<Top>} */
 const askTop = () => ask('top').catch((e) => {
-  if (e instanceof Refused && e.status !== 200) return { servers: [], clients: [], paths: [], refusal: explain(e) };
-  throw e; // status 200 means an outage, which the page then explains
+  if (e instanceof Refused && e.status >= 400 && e.status < 500) return { servers: [], clients: [], paths: [], refusal: explain(e) };
+  throw e;
 });
 
-const loadPolling = poller(pollPause, async (isCurrent) => {
-  let failure = '';
-  const [members, latest] = await Promise.all([listMembers(), askTop(), currentUser()]).catch((e) => {
-    failure = explain(e);
-    return /** @type {[[], null]} */ ([[], null]);
-  });
-  if (!isCurrent()) return false;
-  trouble(failure);
-  top = latest;
-  counters.update(members, draw);
-  draw();
-  return true;
+const loadFeed = new Feed({
+  async ask() {
+    const members = await listMembers();
+    const [latest, samples] = await Promise.all([askTop(), askMembers(members, 'monitor', (askMember) => askMember('monitor'))]);
+    return { latest, samples, ownID: members.find((member) => member.this)?.id };
+  },
+  draw({ latest, samples, ownID }) {
+    top = latest;
+    counters.update(samples, ownID);
+    draw();
+  },
+  clear() {
+    top = null;
+    counters = new Counters();
+    draw();
+  },
+  regions: ['top-clients', 'load-failures', 'top-paths', 'busiest'],
+  pause: pollPause,
+  needsLeader: true,
 });
 
-// A measurement scans the whole tree, so it is repeated only until it has a result, or is denied.
-const sizesPolling = poller(pollPause, async (isCurrent) => {
-  let isDenied = false;
-  const latest = await send('subtrees').catch((e) => {
-    isDenied = e instanceof Refused && e.status < 500;
-    return { subtrees: [], at: 0, failure: explain(e) };
-  });
-  if (!isCurrent()) return false;
-  sizes = latest;
-  draw();
-  return !sizes.at && !isDenied;
+// A measurement scans the whole tree, so it is repeated only until it has a result, or is denied. Its card says how old it is.
+const sizesFeed = new Feed({
+  ask: () => send('subtrees').catch((e) => {
+    if (e instanceof Refused && (e.status < 500 || e.reason === 'off')) return { subtrees: [], at: 0, failure: explain(e) };
+    throw e;
+  }),
+  draw(latest) {
+    sizes = latest;
+    draw();
+    return !sizes.at && !sizes.failure;
+  },
+  clear() {
+    sizes = { subtrees: [], at: 0 };
+    draw();
+  },
+  regions: [],
+  pause: pollPause,
+  needsLeader: true,
 });
 
 export function enter() {
   draw();
-  loadPolling.restart();
-  sizesPolling.restart();
+  loadFeed.start();
+  sizesFeed.start();
 }
 
 export function leave() {
-  loadPolling.stop();
-  sizesPolling.stop();
-  top = null;
-  sizes = { subtrees: [], at: 0 };
-  counters = new Counters();
+  for (const feed of [loadFeed, sizesFeed]) {
+    feed.stop();
+    feed.forget();
+  }
 }

@@ -1,6 +1,7 @@
 // @ts-nocheck
 import { chart } from './chart.js';
-import { byID, bytes, element, number, say, send } from './page.js';
+import { byID, bytes, element, number, say } from './page.js';
+import { send } from './requests.js';
 
 let chosen = 0; // the minutes that the user has chosen for the charts; 0 if none
 
@@ -8,7 +9,7 @@ let chosen = 0; // the minutes that the user has chosen for the charts; 0 if non
 // an hour once the server has run long enough to draw one.
 export async function fetchOverview(uptime) {
   const minutes = chosen || (uptime < 5 * 60000 ? 5 : 60);
-  return { minutes, servers: (await send(`overview?minutes=${minutes}`)).servers };
+  return { minutes, ...await send(`overview?minutes=${minutes}`) };
 }
 
 // resources returns texts about a member's load, memory and disk.
@@ -21,18 +22,13 @@ export function resources(o) {
   ].filter(Boolean);
 }
 
-// drawCharts draws the sum of the members' rates, and their highest latencies. The charts stay during an outage, and
-// show when it began.
-export function drawCharts({ minutes, servers }) {
-  const all = servers.flatMap((s) => s.overview ?? []);
-  const samples = (all[0]?.points ?? []).map((_, i) => {
-    const values = (key) => all.map((o) => o.points[i]?.[key] ?? null).filter((v) => v !== null);
-    const sum = (key) => (values(key).length ? values(key).reduce((a, b) => a + b) : null);
-    const highest = (key) => (values(key).length ? Math.max(...values(key)) : null);
-    return { ago: i * all[0].step_ms, reads: sum('reads'), writes: sum('writes'), p50: highest('p50_ms'), p99: highest('p99_ms') };
-  }).reverse();
+// drawCharts draws the ensemble's rates and latencies. The charts stay during an outage, and show when it began. If the
+// overview is outdated, age says by how many milliseconds: the lines then end there, and nothing is said about now.
+export function drawCharts({ minutes, servers, points, latest, step_ms: step }, age = 0) {
+  const sample = (point, ago) => ({ ago: ago + age, reads: point?.reads ?? null, writes: point?.writes ?? null, p50: point?.p50_ms ?? null, p99: point?.p99_ms ?? null });
+  const samples = [sample(latest, 0), ...points.map((point, i) => sample(point, (i + 0.5) * step))].reverse();
   byID('charts').replaceChildren(chart(say('rate'), samples, { reads: say('reads'), writes: say('writes') }, minutes),
-    chart(say(all.length > 1 ? 'worstLatency' : 'latency'), samples, { p50: 'p50', p99: 'p99' }, minutes));
+    chart(say(servers.length > 1 ? 'worstLatency' : 'latency'), samples, { p50: 'p50', p99: 'p99' }, minutes));
   const missing = servers.filter((s) => !s.overview).map((s) => s.id);
   byID('charts-note').textContent = missing.length ? say('chartsMissing', missing.join(', ')) : '';
   for (const b of byID('chart-span').children) b.setAttribute('aria-pressed', String(Number(b.dataset.minutes) === minutes));

@@ -1,18 +1,21 @@
 // The Sessions page: a table of the ensemble's sessions, and below it the recent expiries.
-import { explain, openDialog } from './dialog.js';
-import { button, inputByID, setText } from './dom.js';
-import { drawExpiries, loadExpiries } from './expiries.js';
-import { currentUser, forLogin } from './login.js';
-import { ask, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
-import { askOf, kindBadge, listMembers, watchesOf } from './watches.js';
+import { openDialog } from './dialog.js';
+import { button, inputByID, patch, setText } from './dom.js';
+import { drawExpiries, expiriesFeed, filterText } from './expiries.js';
+import { Feed } from './feed.js';
+import { currentLogin, forLogin, logins } from './login.js';
+import { askMembers, failureLines, listMembers } from './members.js';
+import { byID, definitions, element, moment, number, say, sessionName, stored, treeLink } from './page.js';
+import { ask, commandURL, isDenied, NoAnswer, Refused, request } from './requests.js';
+import { kindBadge } from './watches.js';
 
-/** @import { Member, WatchGroup } from './watches.js' */
+/** @import { WatchGroup } from './watches.js' */
 
 /**
  * @typedef {{session_id: string | number, remote_socket_address: string, session_timeout: number, last_operation: string,
  *   last_response_time: number, avg_latency: number}} Connection
  * @typedef {{session: string, address: string, users: string[], requests_per_second: number}} Usage
- * @typedef {{id?: number, connections: Connection[], watches: WatchGroup[], usage: Usage[], error?: string}} Clients Those of one member.
+ * @typedef {import('./members.js').Reply<{connections: Connection[], watches: WatchGroup[], usage: Usage[]}>} Clients Those of one member.
  * @typedef {{path: string, kind?: string}} Held An ephemeral znode, or a watch.
  * @typedef {{id: string, server?: number, connection?: Connection, usage?: Usage, ephemerals: string[], watches: Held[],
  *   hiddenWatches: number}} Session
@@ -34,13 +37,11 @@ const hiddenUsers = '(hidden users)'; // the server's placeholder
 /** @type {Session[]} */
 let all = []; // in the order of their ids
 
-/** @type {Clients[]} */
-let missing = []; // the members that have not answered
+/** @type {string[]} */
+let missing = []; // a sentence for each member that has not answered
 
 /** @type {Map<string, boolean>} */
 const expanded = new Map(); // what the user has chosen, by session
-
-let visit = 0; // changes with each load, so that an earlier answer is not shown
 
 /** @param {Session} s */
 const rate = (s) => s.usage?.requests_per_second ?? -1;
@@ -70,7 +71,26 @@ const columns = [
 
 let order = columns[0];
 
-const filterText = () => inputByID('sessions-filter').value.trim().toLowerCase();
+const feed = new Feed({
+  async ask() {
+    const [dump, members] = await Promise.all([ask('dump'), listMembers().then((listed) => askMembers(listed, 'clients', clientsOf))]);
+    return { members, ephemerals: dump.session_id_to_ephemeral_paths };
+  },
+  draw({ members, ephemerals }) {
+    missing = members.flatMap((m) => m.failure ?? []);
+    all = join(members, ephemerals);
+    draw();
+  },
+  clear() {
+    missing = [];
+    all = [];
+    draw();
+  },
+  regions: ['sessions-list', 'sessions-count'],
+  pause: 2000,
+  isCostly: true,
+  needsLeader: true,
+});
 
 /**
  * enter shows the sessions, or only those with what the address has behind #sessions/.
@@ -79,41 +99,22 @@ const filterText = () => inputByID('sessions-filter').value.trim().toLowerCase()
 export function enter(wanted) {
   if (wanted !== '/') inputByID('sessions-filter').value = wanted.slice(1);
   draw();
-  return load();
+  drawExpiries();
+  feed.start();
+  expiriesFeed.start();
 }
 
-async function load() {
-  const mine = ++visit;
-  loadExpiries().then(() => drawExpiries(filterText()));
-  try {
-    const [dump, listed] = await Promise.all([ask('dump'), listMembers(), currentUser()]);
-    const members = await Promise.all(listed.map(clientsOf));
-    if (mine !== visit) return;
-    missing = members.filter((m) => m.error);
-    all = join(members, dump.session_id_to_ephemeral_paths);
-    trouble();
-  } catch (e) {
-    if (mine !== visit) return;
-    all = [];
-    missing = [];
-    trouble(explain(e));
-  }
-  draw();
+export function leave() {
+  feed.stop();
+  expiriesFeed.stop();
 }
 
-/**
- * clientsOf returns a member's connections, watches and sessions, or why it has not answered.
- * @param {Member} server
- * @returns {Promise<Clients>}
- */
-async function clientsOf(server) {
-  try {
-    const [connections, watches, usage] = await Promise.all([askOf(server, 'connections'), watchesOf(server), askOf(server, 'sessions')]);
-    return { id: server.id, connections: [...connections.connections, ...connections.secure_connections], watches, usage: usage.sessions };
-  } catch (e) {
-    if (server.this) throw e;
-    return { id: server.id, connections: [], watches: [], usage: [], error: explain(e) };
-  }
+/** @param {(command: string) => Promise<any>} askMember */
+async function clientsOf(askMember) {
+  const { connections, secure_connections: secure } = await askMember('connections');
+  const { watches } = await askMember('watch_list');
+  const { sessions } = await askMember('sessions');
+  return { connections: [...connections, ...secure], watches, usage: sessions };
 }
 
 /**
@@ -130,7 +131,8 @@ function join(members, ephemerals) {
     found.set(id, session);
     return session;
   };
-  for (const { id: server, connections, watches, usage } of members) {
+  for (const { id: server, answer } of members) {
+    const { connections = [], watches = [], usage = [] } = answer ?? {};
     const byName = new Map(usage.map((u) => [u.session, u]));
     for (const connection of connections) {
       const id = String(connection.session_id);
@@ -153,20 +155,20 @@ function matches(s, wanted) {
 }
 
 function draw() {
-  if (!visit) return; // nothing has been asked yet
   const wanted = filterText();
   const some = all.filter((s) => matches(s, wanted)).sort(order.compare);
   const shown = some.slice(0, maxSessions);
   const isOnlyMatch = wanted !== '' && some.length === 1;
   const focused = document.activeElement?.id;
-  setText(byID('sessions-count'), all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length)));
-  byID('sessions-missing').replaceChildren(...missing.map((m) => element('p', { class: 'bad' }, say('notIncluded', m.id, m.error))));
+  const count = all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length));
+  setText(byID('sessions-count'), feed.hasAnswer ? count : '');
+  patch(byID('sessions-missing'), failureLines(missing));
   setText(byID('sessions-note'), say(forLogin('hiddenUsersNote')));
   byID('sessions-note').hidden = !shown.some((s) => users(s) === hiddenUsers);
   byID('sessions-list').hidden = !shown.length;
-  byID('sessions-list').replaceChildren(
+  patch(byID('sessions-list'), [
     element('thead', null, element('tr', null, ...columns.map(heading))),
-    ...shown.map((s) => rows(s, expanded.get(s.id) ?? isOnlyMatch)));
+    ...shown.map((s) => rows(s, expanded.get(s.id) ?? isOnlyMatch))]);
   if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
 
@@ -200,7 +202,7 @@ function rows(s, isExpanded) {
     element('tr', null, ...columns.map((column) => element('td', { class: classOf(column) }, column.cell(s)))));
   body.querySelector('button')?.setAttribute('aria-expanded', String(isExpanded));
   if (isExpanded) {
-    const end = button('endSession', () => openEnder(s), { id: `end-${s.id}`, class: 'end' });
+    const end = button('endSession', () => openEnder(all.find(({ id }) => id === s.id) ?? s), { id: `end-${s.id}`, class: 'end' });
     body.append(element('tr', { class: 'facts' }, element('td', { colspan: String(columns.length) }, definitions(facts(s)), end)));
   }
   return body;
@@ -245,15 +247,12 @@ function openEnder(s) {
     notes: [say('endWarning')],
     async act() {
       // Only its own server knows a local session. Without a login, the caller is its address.
-      const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`;
-      const { status, text } = await request(`${commands}/end_session?session=${sessionName(s.id)}`, { method: 'POST', headers: { Authorization: 'ip' } });
-      const why = text.startsWith('{') ? JSON.parse(text).error : text;
-      if (status === 403) { // the server gives a reason unless the ACL of / is the cause
-        const cause = why === 'Not authorized' ? say('endForbidden') : `${why}.`;
-        throw new Refused(status, await currentUser() ? cause : `${cause} ${say('logInOnTree')}`);
-      }
-      if (why) throw new Refused(status, why);
-      await load();
+      await request(commandURL(`end_session?session=${sessionName(s.id)}`, s.server), { method: 'POST', headers: { Authorization: 'ip' } }).catch((e) => {
+        if (isDenied(e)) throw new Error(say(forLogin(currentLogin().super_users_only ? 'endNeedsSuper' : 'endForbidden')));
+        if (e instanceof Refused && e.status === 409) throw new Error(say('sessionGone'));
+        throw e instanceof NoAnswer || e.status >= 500 ? new Error(say('endUnknown')) : e;
+      });
+      await feed.start();
     },
   });
 }
@@ -261,9 +260,13 @@ function openEnder(s) {
 byID('sessions-filter').addEventListener('input', () => {
   expanded.clear();
   draw();
-  drawExpiries(filterText());
+  drawExpiries();
 });
 byID('sessions-form').addEventListener('submit', (event) => {
   event.preventDefault();
-  load();
+  enter('/');
+});
+logins.addEventListener('change', () => {
+  inputByID('sessions-filter').value = '';
+  expanded.clear();
 });

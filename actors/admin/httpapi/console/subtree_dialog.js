@@ -1,10 +1,12 @@
 // The dialog that deletes a subtree, or applies an ACL to one. It counts first, asks, shows the progress, and says what was done.
 // If the subtree has changed since the count, it counts and asks again.
 import { aclChangeParts, aclText } from './acl_changes.js';
-import { explain, showDialog } from './dialog.js';
+import { showDialog } from './dialog.js';
 import { button, redraw, setText, verbatim } from './dom.js';
-import { definitions, element, number, Refused, say, stored, treeHash } from './page.js';
+import { currentLogin } from './login.js';
+import { definitions, element, number, say, stored, treeHash } from './page.js';
 import { decodeName, nameOf, parentOf } from './paths.js';
+import { explain, loginSignal, noteActivity, Refused } from './requests.js';
 import { downloadSubtree, edits, editSubtree, stopSubtreeEdit } from './tree_api.js';
 
 /** @import { ACLEntry, SubtreeEdit, SubtreeEvent, SubtreeTotals, Znode } from './tree_api.js' */
@@ -26,10 +28,15 @@ class SubtreeDialog {
   isStopWanted = false;
   isExporting = false; // the edit must wait, or the export would lack what it destroys
   request = new AbortController();
+  login = loginSignal();
 
-  /** @param {SubtreeEdit} edit */
-  constructor(edit) {
+  /**
+   * @param {SubtreeEdit} edit
+   * @param {boolean} [hadAuth] the scheme auth in the form has been replaced by the user's identities
+   */
+  constructor(edit, hadAuth = false) {
     this.edit = edit;
+    this.hadAuth = hadAuth;
     this.state = element('p', { id: 'subtree-state', 'aria-live': 'polite' });
     this.bar = element('progress', { id: 'subtree-progress', 'aria-labelledby': 'subtree-state' });
     this.counts = element('div', { id: 'subtree-counts' });
@@ -52,8 +59,8 @@ class SubtreeDialog {
     this.form = element('form', { id: 'subtree' },
       element('h2', { id: 'dialog-title' }, say(`subtree title ${edit.do}`)),
       element('p', null, stored(edit.path)),
-      this.outdated, this.state, this.bar, this.counts, this.kept, this.inheritance, this.question, this.failure,
-      element('div', { class: 'choice' }, this.closeButton, this.stopButton, this.confirm));
+      this.outdated, this.state, this.bar, this.counts, this.kept, this.inheritance, this.question,
+      element('div', { class: 'footer' }, this.failure, element('div', { class: 'choice' }, this.closeButton, this.stopButton, this.confirm)));
     this.name.addEventListener('input', () => this.draw());
     this.everything.addEventListener('change', () => this.draw());
     this.form.addEventListener('submit', (event) => {
@@ -75,7 +82,9 @@ class SubtreeDialog {
 
   aclFields() {
     const notes = this.edit.path === '/' ? [element('p', { class: 'note' }, say('sparesSystem'))] : [];
-    return [element('p', null, say('replacesACLs')), element('pre', { class: 'stored' }, aclText(this.edit.acl ?? [])), this.aclChanges, ...notes];
+    const { user, certificate } = currentLogin();
+    const auth = this.hadAuth ? [element('p', { id: 'subtree-auth' }, stored(say('authStandsFor', [user, certificate].filter(Boolean).join(', '))))] : [];
+    return [element('p', null, say('replacesACLs')), element('pre', { class: 'stored' }, aclText(this.edit.acl ?? [])), ...auth, this.aclChanges, ...notes];
   }
 
   isConfirmed() {
@@ -100,10 +109,12 @@ class SubtreeDialog {
   }
 
   show() {
+    if (this.login.aborted) return;
     this.draw();
     showDialog(this.form, {
       wide: !this.deletes(),
       isBusy: () => this.step === 'running',
+      onEscape: () => this.stop(),
       onClose: () => (this.step === 'running' ? this.stop() : this.request.abort()),
     });
     this.closeButton.focus();
@@ -138,7 +149,7 @@ class SubtreeDialog {
     this.step = 'ended';
     if (this.deletes() && end === 'complete' && totals && !keptCount(totals)) location.hash = treeHash(parentOf(this.edit.path));
     edits.dispatchEvent(new Event('saved'));
-    this.show(); // the browser closes any dialog at the second Escape, but the result must be seen
+    this.show(); // the browser may have closed the dialog, but the result must be seen
   }
 
   /**
@@ -160,14 +171,15 @@ class SubtreeDialog {
   async follow(how) {
     try {
       for await (const event of editSubtree({ ...this.edit, ...how }, this.request.signal)) {
+        noteActivity(); // the end of the login would stop the edit
         this.latest = { ...this.latest, ...event };
         if (event.run && this.isStopWanted) this.stop();
         this.draw();
       }
       if (!this.latest.end) throw new Error(say('gone'));
-      if (this.latest.error) this.failure.textContent = explain(new Refused(0, this.latest.error, this.latest.reason));
+      if (this.latest.error) this.failure.textContent = explain(new Refused(0, this.latest.reason));
     } catch (e) {
-      this.latest.end = how.preview || e instanceof Refused ? 'failed' : 'lost';
+      this.latest.end = how.preview || (e instanceof Refused && e.reason !== 'outcome') ? 'failed' : 'lost';
       this.failure.textContent = e instanceof Refused ? explain(e) : say('gone');
     }
   }
@@ -187,7 +199,7 @@ class SubtreeDialog {
 
   stateText() {
     const { end, phase, totals } = this.latest;
-    if (this.step === 'asking') return totals?.pending ? '' : say('subtree nothing');
+    if (this.step === 'asking') return totals?.pending ? '' : say(totals?.already && !keptCount(totals) ? 'subtree already' : 'subtree nothing');
     if (end === 'complete') return say(totals && keptCount(totals) ? 'subtree partial' : `subtree complete ${this.edit.do}`);
     if (end === 'lost') return say('subtree lost');
     if (end) return `${say(`subtree ${end}`)} ${totals?.changed || totals?.unknown || this.changedEarlier ? '' : say('nothingChanged')}`;
@@ -203,13 +215,15 @@ class SubtreeDialog {
   countRows(totals) {
     const { do: action } = this.edit;
     const kept = keptCount(totals);
+    /** @type {[string, number][]} */
+    const already = totals.already ? [['already', totals.already]] : [];
     if (this.step === 'asking') {
-      return [['found', totals.found], [`planned ${action}`, totals.pending], ['ephemeral', totals.ephemeral], [`may not ${action}`, kept]];
+      return [['found', totals.found], [`planned ${action}`, totals.pending], ...already, ['ephemeral', totals.ephemeral], [`may not ${action}`, kept]];
     }
     if (this.latest.phase !== 'changing') return this.latest.end ? [] : [['so far', totals.found]];
     /** @type {[string, number][]} */
     const others = [['pending', totals.pending], [`kept ${action}`, kept], ['vanished', totals.vanished], ['unknown', totals.unknown]];
-    return [['found', totals.found], [`changed ${action}`, totals.changed], ...others.filter(([, count]) => count > 0)];
+    return [['found', totals.found], [`changed ${action}`, totals.changed], ...already, ...others.filter(([, count]) => count > 0)];
   }
 
   /** @param {SubtreeTotals} totals */
@@ -252,7 +266,7 @@ export function openSubtreeRemover({ path, stat }) {
   new SubtreeDialog({ do: 'delete', path, czxid: stat.czxid }).preview();
 }
 
-/** @type {(znode: Znode, acl: ACLEntry[]) => void} */
-export function openSubtreeACL({ path, stat }, acl) {
-  new SubtreeDialog({ do: 'acl', path, acl, czxid: stat.czxid, aversion: stat.aversion }).preview();
+/** @type {(znode: Znode, acl: ACLEntry[], hadAuth: boolean) => void} */
+export function openSubtreeACL({ path, stat }, acl, hadAuth) {
+  new SubtreeDialog({ do: 'acl', path, acl, czxid: stat.czxid, aversion: stat.aversion }, hadAuth).preview();
 }

@@ -1,14 +1,15 @@
 // The Tree page. Its address is #tree/PATH?filter=TEXT&in=PARENT: PATH is selected, and the children of PARENT, which is PATH by
 // default, are filtered.
-import { explain, openDialog } from './dialog.js';
-import { inputByID, poller, setText } from './dom.js';
-import { editors, hasUnsavedEdits } from './editor.js';
-import { forLogin, logIn, logins, logOut } from './login.js';
-import { byID, place, Refused, say, treeHash, trouble } from './page.js';
+import { inputByID, setText } from './dom.js';
+import { editors } from './editor.js';
+import { Feed } from './feed.js';
+import { currentLogin, forLogin, logins } from './login.js';
+import { byID, place, say, treeHash } from './page.js';
 import { decodeName, isWithin, nameOf, parentOf, typedPath } from './paths.js';
+import { explain, isDenied, loginIsKnown, Refused } from './requests.js';
 import { edits, listChildren, readZnode } from './tree_api.js';
 import { TreeModel } from './tree_model.js';
-import { closeSearch, markResult, stopSearch, suggestRoot } from './tree_search.js';
+import { closeSearch, leaveSearch, markResult, suggestRoot } from './tree_search.js';
 import { TreeView } from './tree_view.js';
 import { followWatchers, stopWatchers } from './watches.js';
 import { drawZnode, holdsShownLock, withValue } from './znode_pane.js';
@@ -24,55 +25,81 @@ const view = new TreeView(model, { onSelect: select, onNeedsData: refreshTree, b
 
 let isShown = false;
 let toReveal = ''; // the znode to scroll to once its ancestors are listed
-let isCurrentInPane = false; // the right pane shows the selected znode, as the current user may see it
 let typingTimer = 0;
 
-/** @param {unknown} e */
-const isDenied = (e) => e instanceof Refused && (e.status === 401 || e.status === 403);
+function forgetTree() {
+  model.forget();
+  view.rebuild();
+}
 
-const treePolling = poller(pollPause, async (isCurrent) => {
-  const requests = model.requests(view.visibleRows());
-  try {
-    const listings = await listChildren(requests);
-    if (!isCurrent()) return false;
-    trouble();
+const treeFeed = new Feed({
+  async ask() {
+    const requests = model.requests(view.visibleRows());
+    const listings = await listChildren(requests).catch((e) => {
+      if (isDenied(e)) return null; // the other pane says what to do about it
+      throw e;
+    });
+    return { requests, listings };
+  },
+  draw({ requests, listings }) {
+    if (!listings) {
+      forgetTree();
+      return;
+    }
     const changes = listings.filter((listing, i) => model.apply(requests[i], listing));
     drawTree(changes.length > 0);
     view.revealChildren(requests.filter((request) => !request.stamp).map((request) => request.path));
-    return true;
-  } catch (e) {
-    if (!isCurrent()) return false;
-    trouble(isDenied(e) ? '' : explain(e)); // the other pane says what to do about a denial
-    if (!isDenied(e)) return true;
-    model.forget();
-    view.rebuild();
-    return false;
-  }
+  },
+  clear: forgetTree,
+  regions: ['znodes'],
+  pause: pollPause,
+  isCostly: true,
+  needsLeader: true,
 });
 
-const znodePolling = poller(pollPause, async (isCurrent) => {
-  let content = null;
-  let failure;
-  try {
-    content = await withValue(await readZnode(model.selected));
-  } catch (e) {
-    failure = e;
-  }
-  if (!isCurrent()) return false;
-  setText(byID('znode-failure'), failure ? explain(failure) : '');
+/** @param {Refused} refusal */
+function refusalText(refusal) {
+  if (isDenied(refusal)) return ''; // a calmer sentence says what to do
+  if (refusal.status === 404) return say('noZnode', model.selected);
+  return refusal.status === 400 ? say('why path') : explain(refusal);
+}
+
+/** @typedef {{content?: import('./znode_pane.js').Content, refusal?: Refused}} PaneAnswer */
+
+/** @param {PaneAnswer} answer */
+function drawPane({ content, refusal }) {
+  setText(byID('znode-failure'), refusal ? refusalText(refusal) : '');
   setText(byID('may-not'), say(forLogin('mayNot')));
-  byID('may-not').hidden = !isDenied(failure);
-  byID('watchers-section').hidden = isDenied(failure);
-  const isTransient = failure && !(failure instanceof Refused && failure.status >= 400 && failure.status < 500);
-  if (!isTransient || !isCurrentInPane) drawZnode(model.selected, content); // otherwise the value keeps its scroll position
+  byID('may-not').hidden = !isDenied(refusal);
+  byID('watchers-section').hidden = isDenied(refusal);
+  drawZnode(model.selected, content ?? null);
   setCurrentInPane(true);
   view.draw();
-  return true;
+}
+
+/** @returns {Promise<PaneAnswer>} */
+async function askPane() {
+  try {
+    return { content: await withValue(await readZnode(model.selected)) };
+  } catch (e) {
+    if (e instanceof Refused && e.status >= 400 && e.status < 500) return { refusal: e };
+    if (byID('znode').classList.contains('stale')) znodeFeed.forget(); // it shows another znode than the selected one
+    throw e;
+  }
+}
+
+const znodeFeed = new Feed({
+  ask: askPane,
+  draw: drawPane,
+  clear: () => drawPane({}),
+  regions: ['znode-body'],
+  pause: pollPause,
+  isCostly: true,
+  needsLeader: true,
 });
 
 /** @param {boolean} is */
 function setCurrentInPane(is) {
-  isCurrentInPane = is;
   byID('znode').classList.toggle('stale', !is);
   byID('znode-tools').inert = !is; // Delete must not act on the znode that was selected before
 }
@@ -103,14 +130,33 @@ function badgeOf(path) {
 }
 
 function refreshTree() {
-  if (isShown) treePolling.restart();
+  if (isShown && znodeFeed.isRunning) treeFeed.start();
 }
 
-function refresh() {
+/** refresh reads the tree again or, if the server would refuse that, shows why instead of the panes. */
+async function refresh() {
+  await loginIsKnown;
   if (!isShown) return;
-  treePolling.restart();
-  znodePolling.restart();
+  const { user, required, browsing_off: isOff } = currentLogin();
+  const isClosed = Boolean(isOff || (required && !user));
+  byID('tree-closed').hidden = !isClosed;
+  byID('log-in-first').hidden = Boolean(isOff);
+  setText(byID('tree-closed-why'), say(isOff ? 'why off' : 'logInFirst'));
+  for (const id of ['tree-bar', 'panes']) byID(id).hidden = isClosed;
+  if (isClosed) {
+    stopFeeds();
+    return;
+  }
+  treeFeed.start();
+  znodeFeed.start();
   followWatchers(model.selected);
+}
+
+function stopFeeds() {
+  treeFeed.stop();
+  znodeFeed.stop();
+  stopWatchers();
+  leaveSearch();
 }
 
 /** @type {(path: string, filter: Filter) => string} */
@@ -133,7 +179,7 @@ function select(path) {
 export function enter() {
   const { path, parameters } = place();
   const filter = { parent: parameters.get('in') ?? path, text: parameters.get('filter') ?? '' };
-  // A new language, or the end of an outage, must not move the tree.
+  // A new language must not move the tree.
   if (!isShown || path !== model.selected) toReveal = path;
   if (path !== model.selected) setCurrentInPane(false);
   isShown = true;
@@ -149,15 +195,7 @@ export function enter() {
 
 export function leave() {
   isShown = false;
-  treePolling.stop();
-  znodePolling.stop();
-  stopWatchers();
-  stopSearch();
-}
-
-async function discardEditsAndLogOut() {
-  await logOut();
-  for (const editor of editors.values()) editor.close();
+  stopFeeds();
 }
 
 byID('path-form').addEventListener('submit', (event) => {
@@ -171,7 +209,7 @@ filterField.addEventListener('input', () => {
   model.select(model.selected); // expands the parent, if the user has collapsed it
   toReveal = filterField.value ? model.filter.parent : model.selected;
   history.replaceState(null, '', addressOf(model.selected, model.filter));
-  treePolling.stop();
+  treeFeed.stop();
   clearTimeout(typingTimer);
   typingTimer = setTimeout(refreshTree, typingPause);
 });
@@ -180,15 +218,8 @@ byID('search-close').addEventListener('click', () => {
   view.reveal(model.selected);
   byID('znodes').focus();
 });
-byID('log-in').addEventListener('click', () => logIn(model.selected));
-byID('log-out').addEventListener('click', () => {
-  if (hasUnsavedEdits()) openDialog({ title: say('sureDiscard'), action: say('logOut'), dangerous: true, act: discardEditsAndLogOut });
-  else discardEditsAndLogOut().then(() => byID('log-in').focus(), (e) => trouble(explain(e)));
-});
 edits.addEventListener('saved', refresh);
 logins.addEventListener('change', () => {
-  setCurrentInPane(false);
-  closeSearch();
-  model.forget();
+  toReveal = model.selected;
   refresh();
 });

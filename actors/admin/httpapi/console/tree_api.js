@@ -1,72 +1,45 @@
 // The requests of the Tree page. Each is made for the user who has logged in, or else for the browser's address.
-import { currentUser, setUser } from './login.js';
-import { ask, element, Refused, request, say, send } from './page.js';
+import { currentUser } from './login.js';
+import { element, say } from './page.js';
 import { nameOf } from './paths.js';
+import { ask, commandURL, exchange, NoAnswer, posting, readJSON, Refused, request, send } from './requests.js';
 
 /**
  * @typedef {{scheme: string, id: string, perms: string, password?: string}} ACLEntry
  * @typedef {{name: string, session: string, host?: string, label?: string, pid?: number}} Holder
- * @typedef {{czxid: string, mzxid: string, ctime: number, mtime: number, version: number, aversion: number,
+ * @typedef {{czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number, cversion: number, aversion: number,
  *   ephemeral_owner: string | number, data_length: number, num_children: number}} Stat
  * @typedef {{path: string, kind: string, data: string | null, stat: Stat, acl: ACLEntry[], holders?: Holder[], may?: string[],
  *   children: string[], child_details: Omit<Summary, 'name'>[]}} Znode It has only its first children.
  * @typedef {{name: string, kind?: string, data_length: number, num_children: number}} Summary It has no kind if the znode is unreadable.
- * @typedef {{path: string, filter: string, stamp: string, summarize: string[]}} ListingRequest
+ * @typedef {{path: string, filter: string, stamp: string, summarize: string[], omit_names?: boolean}} ListingRequest
  * @typedef {{state: 'listed' | 'unchanged' | 'missing' | 'unreadable', stamp: string, names?: string[], matching: number,
  *   summaries?: Summary[]}} Listing
  * @typedef {{path: string, excerpt?: string}} Match
  * @typedef {{searched: number, matches: number, unreadable: number}} Totals
- * @typedef {{match?: Match, totals?: Totals, end?: string, error?: string}} SearchEvent
+ * @typedef {{match?: Match, totals?: Totals, end?: string}} SearchEvent
  * @typedef {{do: 'delete' | 'acl', path: string, czxid: string, acl?: ACLEntry[], aversion?: number, preview?: boolean,
  *   scope?: 'unchanged' | 'everything', fingerprint?: string}} SubtreeEdit
- * @typedef {{found: number, ephemeral: number, pending: number, changed: number, vanished: number, unknown: number,
+ * @typedef {{found: number, ephemeral: number, pending: number, changed: number, vanished: number, already?: number, unknown: number,
  *   kept: Record<string, number> | null, listed?: {path: string, reason: string}[]}} SubtreeTotals
  * @typedef {{count: number, example: string}} Sample
  * @typedef {{replaced: (Sample & {acl: ACLEntry[], widened: boolean})[], unlisted: number, gains: (Sample & ACLEntry)[]}} ACLChanges
  * @typedef {{run?: string, phase?: string, totals?: SubtreeTotals, end?: string, error?: string, reason?: string,
  *   fingerprint?: string, acls?: ACLChanges}} SubtreeEvent
+ * @typedef {{do: 'create' | 'set' | 'acl' | 'delete', path: string, data?: string, acl?: ACLEntry[], version?: number,
+ *   seen?: string, czxid: string, aversion?: number}} Edit Its czxid and aversion are those of the znode seen, by default of path.
  */
 
-const byAddress = { Authorization: 'ip' };
 const maxPaneChildren = 50;
 const maxRequestBytes = 120000; // for listings; the server's limit is a little higher
 
-/**
- * asUser makes a request, and repeats it without a user if the login has ended.
- * @template T
- * @param {(loggedIn: boolean) => Promise<T>} attempt
- */
-async function asUser(attempt) {
-  if (await currentUser()) {
-    try {
-      return await attempt(true);
-    } catch (e) {
-      if (!(e instanceof Refused) || e.reason !== 'login') throw e;
-      setUser(null);
-    }
-  }
-  return attempt(false);
-}
-
-/** @type {(status: number, text: string) => Refused} */
-function refusal(status, text) {
-  const { error, reason } = text.startsWith('{') ? JSON.parse(text) : { error: text.trim(), reason: '' };
-  return new Refused(status, error, reason);
-}
-
-/** @type {(route: string, body: object, signal: AbortSignal) => Promise<Response>} */
-const query = (route, body, signal) => asUser(async (loggedIn) => {
-  const headers = { 'Content-Type': 'application/json', ...(loggedIn ? {} : byAddress) };
-  const response = await fetch(route, { method: 'POST', headers, body: JSON.stringify(body), signal }).catch(() => null);
-  if (!response) throw new Error(say('gone'));
-  if (!response.ok) throw refusal(response.status, await response.text());
-  return response;
-});
+/** @returns {Promise<Record<string, string>>} */
+const authorization = async () => (await currentUser() ? {} : { Authorization: 'ip' });
 
 /** @type {(path: string) => Promise<Znode>} */
-export function readZnode(path) {
+export async function readZnode(path) {
   const route = `znode?path=${encodeURIComponent(path)}&limit=${maxPaneChildren}`;
-  return asUser((loggedIn) => (loggedIn ? send(route) : ask(route, byAddress)));
+  return await currentUser() ? send(route) : ask(route, await authorization());
 }
 
 /**
@@ -82,18 +55,24 @@ function fitting(items, bytes) {
 }
 
 /**
+ * askedNames returns those of a parent's children that listChildren asks about.
+ * @param {string[]} names
+ */
+export const askedNames = (names) => fitting(names, maxRequestBytes * 0.9);
+
+/**
  * listChildren returns a listing for each parent. That takes several requests if one, or its response, would be too large.
  * @param {ListingRequest[]} wanted
  */
 export async function listChildren(wanted) {
-  const all = wanted.map((parent) => ({ ...parent, summarize: fitting(parent.summarize, maxRequestBytes * 0.9) }));
+  const all = wanted.map((parent) => ({ ...parent, summarize: askedNames(parent.summarize) }));
   /** @type {Listing[]} */
   const listings = [];
   while (listings.length < all.length) {
     const rest = all.slice(listings.length);
     const parents = rest.slice(0, Math.max(fitting(rest, maxRequestBytes).length, 1));
-    const response = await query('children', { parents }, AbortSignal.timeout(30000));
-    listings.push(...(await response.json()).listings);
+    const answer = await request('children', { ...posting({ parents }, await authorization()), signal: AbortSignal.timeout(30000) });
+    listings.push(...answer.listings);
   }
   return listings;
 }
@@ -105,7 +84,9 @@ export async function listChildren(wanted) {
  * @param {AbortSignal} signal
  */
 async function* stream(route, wanted, signal) {
-  const { body } = await query(route, wanted, signal);
+  const options = { ...posting(wanted, await authorization()), signal };
+  /** @type {Response} */
+  const { body } = await exchange(route, options, async (response) => (response.ok ? response : readJSON(response)));
   if (!body) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -119,20 +100,24 @@ async function* stream(route, wanted, signal) {
 /** @type {(wanted: {path: string, text: string, by: string}, signal: AbortSignal) => AsyncGenerator<SearchEvent>} */
 export const search = (wanted, signal) => stream('search', wanted, signal);
 
+/** newEditID lets the server recognize an edit that the page, the browser or a proxy sends again. */
+const newEditID = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
+
 /** @type {(edit: SubtreeEdit, signal: AbortSignal) => AsyncGenerator<SubtreeEvent>} */
-export const editSubtree = (edit, signal) => stream('subtree', edit, signal);
+export const editSubtree = (edit, signal) => stream('subtree', { ...edit, id: newEditID() }, signal);
 
 /** @param {string} run from the first event of the edit */
 export const stopSubtreeEdit = (run) => send('subtree_stop', { run });
 
 /** @param {string} path */
-const exportSubtree = (path) => asUser(async (loggedIn) => {
+async function exportSubtree(path) {
   const route = `export_subtree?path=${encodeURIComponent(path)}`;
-  const { status, text } = await (loggedIn ? request(route) : request(`${document.documentElement.dataset.commands}/${route}`, { headers: byAddress }));
-  if (status === 413) throw new Error(say('exportTooLarge'));
-  if (!text.startsWith('#')) throw refusal(status, text);
-  return text;
-});
+  /** @param {Response} response */
+  const read = (response) => (response.ok && !response.headers.get('Content-Type')?.includes('json') ? response.text() : readJSON(response));
+  return exchange(await currentUser() ? route : commandURL(route), { headers: await authorization() }, read).catch((e) => {
+    throw e instanceof Refused && e.status === 413 ? new Error(say('exportTooLarge')) : e;
+  });
+}
 
 /**
  * downloadSubtree saves a subtree in the format that 'troupe import' reads, and returns the file's name.
@@ -152,11 +137,49 @@ export const previewACL = (acl) => send('acl_preview', { acl });
 /** edits emits "saved" after each change that the user has made. */
 export const edits = new EventTarget();
 
+/** conflicts has the codes that an edit gets if it has been applied before: BadVersion, NodeExists and NoNode. */
+const conflicts = ['-103', '-110', '-101'];
+
+let unresolved = { text: '', id: '' }; // the last edit whose outcome is unknown
+
 /**
- * @param {{do: 'create' | 'set' | 'acl' | 'delete', path: string, data?: string, acl?: ACLEntry[], version?: number,
- *   czxid?: string, aversion?: number}} edit
+ * saveEdit returns only if the edit is applied, and reports a refusal only if it is not. Otherwise its error has the reason
+ * "outcome".
+ * @param {Edit} edit
  */
 export async function saveEdit(edit) {
-  await send('znode', edit);
+  const text = JSON.stringify(edit);
+  let mayBeApplied = text === unresolved.text;
+  const id = mayBeApplied ? unresolved.id : newEditID();
+  const attempt = () => send('znode', { ...edit, id });
+  try {
+    await attempt().catch((e) => {
+      if (!(e instanceof NoAnswer) || e.isTimeout) throw e;
+      mayBeApplied = true;
+      return attempt(); // the server remembers the outcome
+    });
+  } catch (e) {
+    const isRefusal = e instanceof Refused && e.reason !== 'outcome';
+    const answersForAll = isRefusal && [403, 409].includes(e.status) && !conflicts.includes(e.reason);
+    if (isRefusal && (!mayBeApplied || answersForAll)) throw e;
+    unresolved = { text, id };
+    if ((e instanceof NoAnswer && e.isTimeout) || !await isApplied(edit)) throw new Refused(503, 'outcome');
+  }
+  unresolved = { text: '', id: '' };
   edits.dispatchEvent(new Event('saved'));
+}
+
+/**
+ * isApplied reports whether the znode proves that an edit has had its effect. A new znode proves nothing: it may have been there.
+ * @param {Edit} edit
+ */
+async function isApplied({ do: action, path, data, acl, version = 0, czxid }) {
+  try {
+    const { stat, ...now } = await readZnode(path);
+    if (stat.czxid !== czxid) return false;
+    if (action === 'set') return stat.version === version + 1 && (now.data ?? '') === data;
+    return action === 'acl' && stat.aversion === version + 1 && JSON.stringify(now.acl) === JSON.stringify(acl);
+  } catch (e) {
+    return action === 'delete' && e instanceof Refused && e.status === 404;
+  }
 }

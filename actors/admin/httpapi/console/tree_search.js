@@ -1,12 +1,14 @@
 // The search box. Its results take the place of the tree until they are closed.
-import { explain } from './dialog.js';
 import { inputByID, setText } from './dom.js';
-import { byID, element, number, say, stored, treeHash } from './page.js';
-import { decodeName, isWithin, lineage, typedPath } from './paths.js';
-import { search } from './tree_api.js';
+import { Feed } from './feed.js';
+import { logins } from './login.js';
+import { byID, element, moment, number, say, stored, treeHash } from './page.js';
+import { childOf, decodeName, isWithin, lineage, nameOf, parentOf, typedPath } from './paths.js';
+import { explain, Refused } from './requests.js';
+import { askedNames, edits, listChildren, search } from './tree_api.js';
 
 /** @import { Match, Totals } from './tree_api.js' */
-/** @typedef {{controller: AbortController, root: string, totals: Totals, end: string, error: string}} Search */
+/** @typedef {{controller: AbortController, root: string, at: number, totals: Totals, end: string, error: string}} Search */
 
 /** @type {Search | null} */
 let current = null;
@@ -14,6 +16,36 @@ let suggestedRoot = '';
 let hasSearched = false;
 
 const results = byID('search-results');
+
+/** vanished returns the results that have been deleted since the search, or that the user may no longer read. */
+async function vanished() {
+  const links = [...results.querySelectorAll('a')].filter((link) => link.dataset.path !== '/');
+  const paths = links.map((link) => link.dataset.path ?? '');
+  const requests = [...new Set(paths.map(parentOf))].map((parent) => (
+    { path: parent, filter: '', stamp: '', omit_names: true, summarize: paths.filter((path) => parentOf(path) === parent).map(nameOf) }));
+  const listings = await listChildren(requests);
+  const gone = new Set(requests.flatMap(({ path, summarize }, i) => {
+    const { state, summaries = [] } = listings[i];
+    const readable = new Set(summaries.filter((summary) => summary.kind).map((summary) => summary.name));
+    return state === 'unreadable' ? [] : askedNames(summarize).filter((name) => !readable.has(name)).map((name) => childOf(path, name));
+  }));
+  return links.filter((_, i) => gone.has(paths[i]));
+}
+
+const pruning = new Feed({
+  ask: vanished,
+  draw(links) {
+    for (const link of links) link.parentElement?.remove();
+    const first = results.querySelector('a');
+    if (first && !results.querySelector('[tabindex="0"]')) first.tabIndex = 0;
+    drawStatus();
+  },
+  clear: closeSearch,
+  regions: ['search-results'],
+  pause: 2000,
+  isCostly: true,
+  needsLeader: true,
+});
 
 /**
  * suggestRoot makes the first search begin at a znode. Afterwards it only widens the search to include the znode: browsing,
@@ -31,9 +63,15 @@ export function suggestRoot(path) {
 export function markResult(selected) {
   for (const link of results.querySelectorAll('a')) link.ariaCurrent = link.dataset.path === selected ? 'true' : null;
   drawStatus();
+  if (current && !pruning.isRunning) pruning.start();
 }
 
-export function stopSearch() {
+export function leaveSearch() {
+  stopSearch();
+  pruning.stop();
+}
+
+function stopSearch() {
   if (!current || current.end) return;
   current.end = 'stopped';
   current.controller.abort();
@@ -41,9 +79,10 @@ export function stopSearch() {
 }
 
 export function closeSearch() {
-  stopSearch();
+  leaveSearch();
   current = null;
   results.replaceChildren();
+  for (const id of ['search-state', 'search-totals', 'search-unreadable']) byID(id).replaceChildren();
   drawStatus();
 }
 
@@ -51,12 +90,12 @@ function drawStatus() {
   byID('search').hidden = !current;
   byID('browser').hidden = Boolean(current);
   if (!current) return;
-  const { totals, end, error, root } = current;
+  const { totals, end, error, root, at } = current;
   if (end && document.activeElement === byID('search-stop')) byID('search-close').focus();
   byID('search-stop').hidden = Boolean(end);
   byID('search-state').className = !end || end === 'complete' ? '' : 'warn';
   setText(byID('search-state'), say(`search ${end || 'running'}`, end === 'match_limit' ? number(totals.matches) : error || root));
-  setText(byID('search-totals'), say('searchTotals', number(results.childElementCount), number(totals.searched)));
+  setText(byID('search-totals'), say('searchTotals', number(results.childElementCount), number(totals.searched), moment(at)));
   setText(byID('search-unreadable'), totals.unreadable ? say('searchUnreadable', number(totals.unreadable)) : '');
 }
 
@@ -80,9 +119,10 @@ async function startSearch() {
   closeSearch();
   const wanted = { path: typedPath(inputByID('search-root').value), text: inputByID('search-text').value, by: inputByID('search-by').value };
   /** @type {Search} */
-  const mine = { controller: new AbortController(), root: wanted.path, totals: { searched: 0, matches: 0, unreadable: 0 }, end: '', error: '' };
+  const mine = { controller: new AbortController(), root: wanted.path, at: Date.now(), totals: { searched: 0, matches: 0, unreadable: 0 }, end: '', error: '' };
   current = mine;
   hasSearched = true;
+  pruning.start();
   drawStatus();
   try {
     for await (const event of search(wanted, mine.controller.signal)) {
@@ -90,14 +130,14 @@ async function startSearch() {
       if (event.match) results.append(drawMatch(event.match, wanted.text));
       mine.totals = event.totals ?? mine.totals;
       mine.end = event.end ?? '';
-      mine.error = event.error ?? '';
+      mine.error = mine.end === 'failed' ? say('why away') : '';
       drawStatus();
     }
     if (!mine.end) throw new Error(say('gone'));
   } catch (e) {
     if (mine.end) return; // the user has stopped it
     mine.end = 'failed';
-    mine.error = explain(e);
+    mine.error = e instanceof Refused ? explain(e) : say('gone');
     drawStatus();
   }
 }
@@ -107,6 +147,12 @@ byID('search-form').addEventListener('submit', (event) => {
   startSearch();
 });
 byID('search-stop').addEventListener('click', stopSearch);
+edits.addEventListener('saved', () => pruning.isRunning && pruning.start());
+logins.addEventListener('change', () => {
+  inputByID('search-text').value = '';
+  inputByID('search-root').value = '/';
+  hasSearched = false;
+});
 results.addEventListener('keydown', (event) => {
   const links = [...results.querySelectorAll('a')];
   const at = links.findIndex((link) => link === event.target);

@@ -1,8 +1,9 @@
 // Creating, deleting and exporting znodes.
-import { explain, openDialog } from './dialog.js';
+import { openDialog } from './dialog.js';
 import { verbatim } from './dom.js';
-import { byID, element, Refused, say, treeHash } from './page.js';
+import { byID, element, say, treeHash } from './page.js';
 import { childOf, parentOf } from './paths.js';
+import { explain, Refused } from './requests.js';
 import { downloadSubtree, saveEdit } from './tree_api.js';
 import { encodeValue } from './value.js';
 
@@ -11,7 +12,7 @@ import { encodeValue } from './value.js';
 const noNode = '-101'; // ZooKeeper's error code
 
 /** @param {Znode} parent */
-export function openCreator({ path }) {
+export function openCreator({ path, stat }) {
   const name = element('input', { ...verbatim, id: 'new-name', required: '' });
   const area = element('textarea', { ...verbatim, id: 'new-data', rows: '8' });
   openDialog({
@@ -20,9 +21,11 @@ export function openCreator({ path }) {
     action: say('create'),
     notes: [say('parentACL')],
     fields: [element('label', { for: 'new-name' }, say('name')), name, element('label', { for: 'new-data' }, say('data')), area],
+    hasDraft: () => Boolean(name.value || area.value),
     async act() {
       const child = childOf(path, name.value);
-      await saveEdit({ do: 'create', path: child, data: await encodeValue(new TextEncoder().encode(area.value), 'none') }).catch((e) => {
+      const data = await encodeValue(new TextEncoder().encode(area.value), 'none');
+      await saveEdit({ do: 'create', path: child, data, seen: path, czxid: stat.czxid, aversion: stat.aversion }).catch((e) => {
         throw e instanceof Refused && e.reason === noNode ? new Error(say('noParent', parentOf(child))) : e;
       });
       location.hash = treeHash(child);

@@ -2,6 +2,7 @@
 import { openACLForm } from './acl_form.js';
 import { button, redraw, setText, znodeName } from './dom.js';
 import { Editor, editors } from './editor.js';
+import { currentLogin } from './login.js';
 import { byID, bytes, chooseLanguage, definitions, element, moment, number, say, sessionName, stored, treeHash } from './page.js';
 import { childOf, decodeName, isWithin, lineage, nameOf } from './paths.js';
 import { openSubtreeRemover } from './subtree_dialog.js';
@@ -45,7 +46,7 @@ export function drawZnode(selected, content) {
   const isAnother = selected !== path;
   path = selected;
   shown = content;
-  if (isAnother) {
+  if (isAnother || !content) {
     chosenFormat = '';
     byID('tool-failure').textContent = '';
   }
@@ -61,6 +62,9 @@ export function drawZnode(selected, content) {
   byID('znode-view').classList.toggle('absent', !content);
   const z = content?.znode;
   if (z) editor?.observe(z);
+  const { user, missing_schemes: schemes } = currentLogin();
+  setText(byID('log-in-hint'), schemes ? say('schemeToEdit', schemes.join(', ')) : say('logInToEdit'));
+  byID('log-in-hint').hidden = Boolean(user && !schemes);
   redraw(byID('znode-tools'), [path, z?.kind, z?.may, Boolean(z?.stat.num_children)], () => (z ? tools(z) : []));
   redraw(byID('metadata'), [z?.kind, z?.stat, z?.holders], () => (z ? [metadata(z)] : []));
   redraw(byID('acl'), z?.acl, () => (z?.acl ?? []).map((a) => element('li', null, stored(`${a.scheme}:${a.id}:${a.perms}`))));
@@ -131,6 +135,9 @@ function metadata({ kind, stat, holders }) {
     [say('length'), number(stat.data_length)],
     [say('children'), number(stat.num_children)],
     [say('version'), number(stat.version)],
+    ['cversion', number(stat.cversion)],
+    ['aclVersion', number(stat.aversion)],
+    ['pZxid', stat.pzxid],
     [say('changed'), ...when(stat.mtime, stat.mzxid)],
     [say('created'), ...when(stat.ctime, stat.czxid)],
   ]);

@@ -8,17 +8,17 @@ type (
 		Cursor uint32
 		Max    int
 	}
-	// SubtreeSizes is the reply to MeasureSizes: the number and size of znodes by parent path, and the cursor for the
+	// SubtreeSizes is the reply to MeasureSizes: the number and size of znodes, and the cursor for the
 	// next request.
 	SubtreeSizes struct {
-		ByParent   map[string]znode.SubtreeSize
+		znode.Sizes
 		NextCursor uint32
 	}
 )
 
-// MeasureSizes sums the sizes of up to m.Max znodes by parent path, starting at m.Cursor.
+// MeasureSizes sums the sizes of up to m.Max znodes, starting at m.Cursor.
 func (ins *inspector) MeasureSizes(m *MeasureSizes) *SubtreeSizes {
 	s := &SubtreeSizes{}
-	s.ByParent, s.NextCursor = ins.tree.SubtreeSizes(m.Cursor, m.Max)
+	s.Sizes, s.NextCursor = ins.tree.SubtreeSizes(m.Cursor, m.Max)
 	return s
 }

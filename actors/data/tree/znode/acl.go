@@ -53,6 +53,12 @@ func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
 	return fixed, code
 }
 
+// ResolveACL returns an ACL as it would be stored for a client with the identities auth, by a record with the given flags.
+func ResolveACL(acl []wire.ACL, auth []wire.ID, flags schema.RecordFlags) ([]wire.ACL, wire.ErrorCode) {
+	e := evaluation{rec: &schema.Record{ClusterVersion: schema.MaxClusterVersion, Flags: flags, Auth: auth}}
+	return fixACL(acl, auth, e.allowedSchemes())
+}
+
 func isIPv6(a wire.ACL) bool { return a.ID.Scheme == "ip" && strings.Contains(a.ID.ID, ":") }
 
 // fixACL validates a client's ACL, expands the auth scheme to the client's identities, and drops duplicates, like

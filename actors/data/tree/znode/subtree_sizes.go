@@ -1,26 +1,51 @@
 package znode
 
-import "troupe/actors/data/tree/slab"
+import (
+	"cmp"
+	"slices"
 
-// SubtreeSize is the number of znodes in a subtree and the length of their names and data.
+	"troupe/actors/data/tree/slab"
+)
+
+// SubtreeSize is the number of znodes in a subtree, with its root, and the length of their data.
 type SubtreeSize struct {
 	Nodes int
-	Bytes int64 // total length of the znodes' names and data
+	Bytes int64
 }
 
-// SubtreeSizes sums the sizes of up to limit znodes by parent path. To page through the tree, pass 0 as from, and then
-// each returned next until it is 0. Sums are approximate if the tree changes between calls.
-func (t *Tree) SubtreeSizes(from uint32, limit int) (byParent map[string]SubtreeSize, next uint32) {
-	dirs := make(map[uint32]SubtreeSize)
-	next = uint32(t.nodes.VisitSizes(slab.NodeID(from), limit, func(dir uint32, bytes int) {
-		s := dirs[dir]
-		s.Nodes++
-		s.Bytes += int64(bytes)
-		dirs[dir] = s
-	}))
-	byParent = make(map[string]SubtreeSize, len(dirs))
-	for dir, s := range dirs {
-		byParent[t.nodes.DirPath(dir)] = s
+// MaxLargestLeaves limits Sizes.LargestLeaves.
+const MaxLargestLeaves = 30
+
+// Sizes describes some of a tree's znodes.
+type Sizes struct {
+	// ByBranch counts each znode once: under its own path if it has children, and otherwise under its parent's.
+	ByBranch map[string]SubtreeSize
+	// LargestLeaves has the lengths of the largest values of znodes without children, by path.
+	LargestLeaves map[string]int64
+}
+
+// SubtreeSizes measures up to limit znodes. To page through the tree, pass 0 as from, and then each returned next until
+// it is 0. Sums are approximate if the tree changes between calls.
+func (t *Tree) SubtreeSizes(from uint32, limit int) (_ Sizes, next uint32) {
+	type leaf struct {
+		node  slab.NodeID
+		bytes int
 	}
-	return byParent, next
+	var leaves []leaf
+	branches := make(map[slab.NodeID]SubtreeSize)
+	next = uint32(t.nodes.VisitSizes(slab.NodeID(from), limit, func(n, branch slab.NodeID, bytes int) {
+		branches[branch] = SubtreeSize{Nodes: branches[branch].Nodes + 1, Bytes: branches[branch].Bytes + int64(bytes)}
+		if n != branch && bytes > 0 {
+			leaves = append(leaves, leaf{n, bytes})
+		}
+	}))
+	sizes := Sizes{ByBranch: make(map[string]SubtreeSize, len(branches)), LargestLeaves: make(map[string]int64)}
+	for n, size := range branches {
+		sizes.ByBranch[t.nodes.Path(n)] = size
+	}
+	slices.SortFunc(leaves, func(a, b leaf) int { return cmp.Compare(b.bytes, a.bytes) })
+	for _, l := range leaves[:min(len(leaves), MaxLargestLeaves)] {
+		sizes.LargestLeaves[t.nodes.Path(l.node)] = int64(l.bytes)
+	}
+	return sizes, next
 }

@@ -21,10 +21,10 @@ func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 	tree := l.Tree(1, 1)
 	sum, pieces := map[string]SubtreeSize{}, 0
 	for from := uint32(0); pieces == 0 || from != 0; pieces++ {
-		var by map[string]SubtreeSize
+		var by Sizes
 		by, from = tree.SubtreeSizes(from, 50)
 		n := 0
-		for path, s := range by {
+		for path, s := range by.ByBranch {
 			sum[path] = SubtreeSize{sum[path].Nodes + s.Nodes, sum[path].Bytes + s.Bytes}
 			n += s.Nodes
 		}
@@ -32,7 +32,7 @@ func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 			t.Errorf("one call returned %d nodes, want at most 50", n)
 		}
 	}
-	want := map[string]SubtreeSize{"": {1, 0}, "/": {4, 3*2 + 9}, "/zookeeper": {2, 5 + 6}, "/d0": {100, 300}, "/d1": {100, 1300}, "/d2": {100, 2300}}
+	want := map[string]SubtreeSize{"/": {1, 0}, "/zookeeper": {3, 0}, "/d0": {101, 0}, "/d1": {101, 1000}, "/d2": {101, 2000}}
 	if fmt.Sprint(sum) != fmt.Sprint(want) || pieces != (tree.Counts().Nodes+49)/50 {
 		t.Errorf("%v after %d calls, want %v", sum, pieces, want)
 	}
