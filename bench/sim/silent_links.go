@@ -80,7 +80,7 @@ func (n *node) observeLink(id wire.ServerID, s *stream) {
 	}
 	end.silence += heartbeatInterval
 	seen := silence.Link{Now: n.linkClock, Silence: end.silence, Timeout: n.w.params.peerTimeout,
-		MaxRetransmitPause: n.w.params.maxRetransmitPause, PeerIsCutOff: peer.monitor.State().IsCutOff}
+		Reconnects: n.w.params.maxRetransmitPause > 0, PeerIsCutOff: peer.monitor.State().IsCutOff}
 	if standsBy {
 		seen.Timeout += (standbyHeartbeats - 1) * heartbeatInterval
 	}

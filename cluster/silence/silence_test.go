@@ -27,23 +27,23 @@ var (
 
 // peer describes a link of server 1, which delivers nothing in the interval (from, until).
 type peer struct {
-	from, until            time.Duration
-	isCutOff, hasOtherPath bool
+	from, until          time.Duration
+	isCutOff, isReplaced bool
 }
 
 type peers = map[wire.ServerID]peer
 type times = map[wire.ServerID]time.Duration
 
 // play observes the links for 20 s. It returns when each was closed, and the state at 2 s.
-func play(maxRetransmitPause time.Duration, role Role, links peers) (closed times, early State) {
+func play(reconnects bool, role Role, links peers) (closed times, early State) {
 	m := New(Options{Self: 1, PeerTimeout: time.Second, MaxSilence: 10 * time.Second})
 	m.SetRole(role)
 	closed = make(times)
 	for now := time.Duration(0); now < 20*time.Second; now += heartbeat {
 		for _, id := range slices.Sorted(maps.Keys(links)) {
 			p := links[id]
-			seen := Link{Now: now, Timeout: time.Second, MaxRetransmitPause: maxRetransmitPause,
-				PeerIsCutOff: p.isCutOff, HasOtherPath: p.hasOtherPath}
+			seen := Link{Now: now, Timeout: time.Second, Reconnects: reconnects,
+				PeerIsCutOff: p.isCutOff, IsReplaced: p.isReplaced}
 			if p.from < now && now < p.until {
 				seen.Silence = now - p.from
 			}
@@ -77,7 +77,7 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 		"the third server is down": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: 5 * time.Second}}, isCutOff: true},
 		"the links fail half a second apart": {role: Role{Leader: 2, Config: three},
 			links: peers{2: {until: 3 * time.Second}, 3: {from: 500 * ms, until: 3 * time.Second}}, isCutOff: true},
-		"the leader's link resumes a retransmission later": {role: Role{Leader: 2, Config: three},
+		"the leader's link resumes a second later": {role: Role{Leader: 2, Config: three},
 			links: peers{2: {until: 4250 * ms}, 3: {until: 3 * time.Second}}, isCutOff: true},
 		"the leader has died meanwhile": {role: Role{Leader: 2, Config: three}, links: peers{2: dead, 3: {until: 3 * time.Second}},
 			closed: times{2: 4500 * ms}, isCutOff: true},
@@ -88,7 +88,7 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 			links: peers{2: {isCutOff: true}, 3: heard, 4: {isCutOff: true}}, closed: times{2: timeout}, isCutOff: true},
 		"a peer has another leader, but this one has a quorum": {role: Role{Leader: 2, Config: five, IsObsolete: true},
 			links: peers{2: heard, 3: heard, 4: heard}},
-		"another network works": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, hasOtherPath: true}},
+		"the peer has moved": {role: Role{Leader: 2, Config: three}, links: peers{2: {until: forever, isReplaced: true}},
 			closed: times{2: timeout}},
 		"the leader is in the minority too": {role: Role{Leader: 2, Config: five},
 			links: peers{2: {isCutOff: true}, 3: {until: 5 * time.Second}}, isCutOff: true},
@@ -102,7 +102,7 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 			links: peers{2: heard, 3: {until: 5 * time.Second}}, isCutOff: true},
 		"weights count": {role: Role{Leader: 2, Config: weighted}, links: peers{2: dead, 3: dead}, closed: times{2: timeout, 3: timeout}},
 	} {
-		closed, early := play(time.Second, c.role, c.links)
+		closed, early := play(true, c.role, c.links)
 		if !maps.Equal(closed, c.closed) || early.IsCutOff != c.isCutOff {
 			t.Errorf("%s: closed %v, cut off %v; want %v, %v", name, closed, early.IsCutOff, c.closed, c.isCutOff)
 		}
@@ -111,7 +111,7 @@ func TestMonitor_ClosesASilentLinkOnlyIfThatCanHelp(t *testing.T) {
 
 func TestMonitor_AllowsForExponentialBackoff(t *testing.T) {
 	links := peers{2: {until: 6 * time.Second}, 3: {until: 3 * time.Second}}
-	if closed, _ := play(0, Role{Leader: 2, Config: three}, links); len(closed) > 0 {
+	if closed, _ := play(false, Role{Leader: 2, Config: three}, links); len(closed) > 0 {
 		t.Errorf("closed %v, although TCP may retransmit only after as long again as the silence", closed)
 	}
 }

@@ -47,17 +47,17 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	if err != nil {
 		return nil, err
 	}
-	packets := newPacketConn(conn, socket)
+	packets := newPacketConn(&segment{stream: conn, socket: socket, closer: socket})
 	defer context.AfterFunc(ctx, packets.cancel)()
 	socket.SetNonblocking()
 	sentAt := time.Now()
 	_, _ = io.WriteString(conn, tcpPreface)                        // if this fails, so does the read
 	defer time.AfterFunc(4*p.dialTimeout(), packets.cancel).Stop() // the read deadline covers only the first byte
-	answer, err := readPreface(packets.reader)
+	answer, err := readPreface(conn)
 	p.prefaceTime.Store(int64(time.Since(sentAt)))
 	switch {
 	case err == nil && string(answer) == tcpPreface:
-		return newTCPOutbound(ctx, packets, socket, &p.spare), nil
+		return newTCPOutbound(ctx, packets, &p.spare), nil
 	case err == nil:
 		err = fmt.Errorf("the peer answers in another protocol, so it is no Troupe server, or %w", errOlderRelease)
 		p.dialFailed(err)
@@ -88,24 +88,28 @@ func readPreface(r io.Reader) ([]byte, error) {
 	return b, nil
 }
 
-// connectSecurely dials the peer, and performs the TLS handshake if peers authenticate. It returns the connection to
-// read and write, and the socket below it.
+// connectSecurely is dialPeer for a new stream, whose failures are reported. It returns the connection to read and write, and the
+// socket below it.
 func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (net.Conn, *quorumport.Socket, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
-	defer cancel()
-	n := p.network
-	target := quorumport.Target{Address: n.address(p.peer), FirstAddress: firstAddress, ForLink: true,
-		StepTimeout: p.dialTimeout(), MaxRoundTrip: n.o.PeerTimeout}
-	if n.o.Dial != nil {
-		target.Connect = func(ctx context.Context) (net.Conn, error) { return n.o.Dial(ctx, p.peer, target.Address) }
-	}
-	c, err := n.dialer.Dial(ctx, target)
+	c, err := p.dialPeer(ctx, firstAddress, p.dialTimeout())
 	if err != nil {
 		p.dialFailed(err)
 		return nil, nil, err
 	}
-	p.dialed.Store(c.Socket)
 	return &outboundConn{Outbound: c, peerConn: p}, c.Socket, nil
+}
+
+// dialPeer dials the peer, and performs the TLS handshake if peers authenticate.
+func (p *peerConn) dialPeer(ctx context.Context, firstAddress int, step time.Duration) (*quorumport.Outbound, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	n := p.network
+	target := quorumport.Target{Address: n.address(p.peer), FirstAddress: firstAddress, ForLink: true,
+		StepTimeout: step, MaxRoundTrip: n.o.PeerTimeout}
+	if n.o.Dial != nil {
+		target.Connect = func(ctx context.Context) (net.Conn, error) { return n.o.Dial(ctx, p.peer, target.Address) }
+	}
+	return n.dialer.Dial(ctx, target)
 }
 
 // outboundConn is a connection that this server has dialed. If the peer closes it without sending anything, that counts
@@ -133,6 +137,10 @@ func (c *outboundConn) Read(b []byte) (int, error) {
 type inboundConn struct {
 	*quorumport.Inbound
 	tcp atomic.Pointer[tcpInbound] // the connection's stream
+}
+
+func (c *inboundConn) segment() *segment {
+	return &segment{stream: c.Stream, socket: &c.Socket, closer: c}
 }
 
 // serveLink answers every preface with this server's own, which also tells ruleOutZooKeeper what listens here.

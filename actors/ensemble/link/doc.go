@@ -24,7 +24,7 @@
 // see verify_source_address.go.
 //
 // Below the remote, a stream is packets on plain TCP or TLS (connect.go, tcp_transport.go, packet.go). A link's two streams
-// are merged onto one connection.
+// are merged onto one connection. If that delivers nothing, they continue on a new one, and the link stays up (reconnect.go).
 //
 // A link measures its backlog (package backlog). While it has one, the messages on which session leases depend also travel on a
 // side connection (bypass.go).

@@ -40,11 +40,11 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 	case !l.up:
 		l.duplicate = nil
 		l.onGotHello(c, d.hello)
-	case l.framesAcked >= d.probeSeq:
+	case l.tracker.Confirmed() >= d.probeSeq:
 		l.duplicate = nil
 		l.refuse(d.hello, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
 			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
-	case l.isSilent, l.clock.now-max(d.probeSentAt, l.lastHeardAt) >= min(l.o.PeerTimeout, quorumport.DefaultHandshakeTimeout)/2:
+	case l.isSilent, min(l.clock.now-d.probeSentAt, l.heardAgo()) >= min(l.o.PeerTimeout, quorumport.DefaultHandshakeTimeout)/2:
 		l.duplicate = nil
 		l.fail(c, errors.New("the peer has restarted, so the connection to its previous process is closed"))
 		l.onGotHello(c, d.hello)

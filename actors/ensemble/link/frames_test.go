@@ -3,13 +3,15 @@ package link
 import (
 	"errors"
 	"testing"
+
+	"troupe/cluster/silence"
 )
 
 // FuzzFrames: decoding never panics, and never returns more bytes than the frame has.
 func FuzzFrames(f *testing.F) {
 	f.Add(encodeFrameHeader(kindMessages, 1, 2))
 	f.Add(append(encodeFrameHeader(kindMessages, 1, 2), 3, 1, 2, 3, 0))
-	f.Add(heartbeat{300, 5000, true, true}.append(encodeFrameHeader(kindHeartbeat, 1, 2)))
+	f.Add(appendHeartbeat(encodeFrameHeader(kindHeartbeat, 1, 2), silence.Heartbeat{Received: 300, SilentMillis: 5000, WantsReply: true, IsCutOff: true}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		_, _, _, payload, err := decodeFrame(b)
 		if err != nil {
@@ -21,7 +23,7 @@ func FuzzFrames(f *testing.F) {
 			t.Errorf("the messages have %d bytes, want at most the payload's %d", total, len(payload))
 		}
 		if h, err := readHeartbeat(payload); err == nil {
-			if again, err := readHeartbeat(h.append(nil)); err != nil || again != h {
+			if again, err := readHeartbeat(appendHeartbeat(nil, h)); err != nil || again != h {
 				t.Errorf("heartbeat %x does not survive a round trip", payload)
 			}
 		}

@@ -216,16 +216,16 @@ func (l *Link) markUp(c actor.Context) {
 	l.up = true
 	l.slowHandshakes = 0
 	l.framesAtLastCheck = 0
-	l.framesAcked = 0
-	l.ackedAt = 0
 	l.bytesAtLastCheck = l.in.bytesReceived()
-	l.unheardFor = 0
-	l.peerIsCutOff = false
 	l.isSilent = false
-	l.limitsBackoff = false
-	l.pathRoundTrip = 0
-	l.hasOtherPath = false
-	l.lastHeardAt = l.clock.now + l.peerConn.roundTrip() // no frame can arrive sooner
+	l.isReconnecting = false
+	l.dialed = l.peerConn.dialedConn()
+	canReconnect := l.peerHello.LinkVersions.High >= linkVersionReconnects
+	if canReconnect {
+		l.enableReconnecting()
+	}
+	limits := silence.Options{PeerTimeout: l.o.PeerTimeout, MaxSilence: l.o.Network.o.MaxSilence}
+	l.tracker = silence.NewTracker(limits, l.clock.now+l.peerConn.roundTrip(), canReconnect)
 	l.stateChangedAt = l.clock.now
 	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
 	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)

@@ -439,3 +439,8 @@ func (c *tapped) Read(b []byte) (int, error) {
 func newSystem() *actor.ActorSystem {
 	return actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(discard)))
 }
+
+func plainSegment(c net.Conn) *segment {
+	socket := &quorumport.Socket{Conn: c}
+	return &segment{stream: socket, socket: socket, closer: socket}
+}

@@ -18,6 +18,7 @@ import (
 
 	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/wait"
+	"troupe/cluster/silence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -72,7 +73,7 @@ func (a *rawStream) refused(messages ...*remote.RemoteMessage) *status.Status {
 		a.t.Fatal(err)
 	}
 	_, _ = a.conn.Write(sent) // the server may end the stream before it has read everything
-	packets := newPacketConn(a.conn, a.conn)
+	packets := newPacketConn(plainSegment(a.conn))
 	if _, err := readPreface(packets.reader); err != nil {
 		return status.Convert(err)
 	}
@@ -236,7 +237,7 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 			return append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1), 1)
 		},
 		"acknowledges the future": func(l *Link) []byte {
-			return heartbeat{received: 1 << 40, sentAtMillis: 1}.append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1))
+			return appendHeartbeat(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1), silence.Heartbeat{Received: 1 << 40})
 		},
 		"empty piece": func(l *Link) []byte { return encodeFrameHeader(kindFragment, l.id, l.peerConn.framesSent()+1) },
 	} {

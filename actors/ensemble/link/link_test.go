@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/role"
+	"troupe/cluster/silence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -219,12 +220,12 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 				f.blackhole(w[0], w[1], true)
 			}
 			ticks := 0
-			for ; len(a.links[2].downs)+len(b.links[1].downs) == 0 && ticks < 2*heartbeatsPerTimeout; ticks++ {
+			for ; len(a.links[2].downs)+len(b.links[1].downs) == 0 && ticks < 2*silence.TicksPerTimeout; ticks++ {
 				a.tick(2)
 				b.tick(1)
 			}
-			if ticks != heartbeatsPerTimeout+1 {
-				t.Errorf("the link timed out after %d ticks, want %d", ticks, heartbeatsPerTimeout+1)
+			if ticks != silence.TicksPerTimeout+1 {
+				t.Errorf("the link timed out after %d ticks, want %d", ticks, silence.TicksPerTimeout+1)
 			}
 			here, there := receive(t, "down here", a.links[2].downs), receive(t, "down there", b.links[1].downs)
 			// One side reports the silence, and the other one only that a stream has ended.
@@ -245,9 +246,10 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 	l := New(Options{PeerTimeout: time.Second})
 	l.peerConn = &peerConn{out: outboundState{sent: 100}}
+	l.tracker = silence.NewTracker(silence.Options{PeerTimeout: time.Second}, 0, true)
 	say := func(received, at uint64) error {
-		l.lastHeardAt = l.clock.now
-		if err := l.onHeartbeat(heartbeat{received: received, sentAtMillis: at}); err != nil {
+		l.tracker.OnHeard(l.clock.now)
+		if err := l.onHeartbeat(silence.Heartbeat{Received: received, SilentMillis: at}); err != nil {
 			return err
 		}
 		return l.checkSilence()
@@ -272,7 +274,7 @@ func TestLink_HeartbeatsKeepIdleLinkUp(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{stepped: true})
 	here, there := a.links[2], b.links[1]
-	for n := range uint64(3 * heartbeatsPerTimeout) { // three times PeerTimeout
+	for n := range uint64(3 * silence.TicksPerTimeout) { // three times PeerTimeout
 		a.tick(2)
 		b.tick(1)
 		wait.Until(t, "both heartbeats arrive", func() bool {

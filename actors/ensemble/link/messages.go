@@ -1,6 +1,9 @@
 package link
 
-import "troupe/wire/peermsg"
+import (
+	"troupe/cluster/silence"
+	"troupe/wire/peermsg"
+)
 
 // Accepts these messages from the actor that owns the link. Messages for the other server bypass the link actor: see
 // Network.Sender.
@@ -31,7 +34,7 @@ type (
 	// gotHeartbeat carries a heartbeat from the peer, and the stream on which it arrived.
 	gotHeartbeat struct {
 		in        *inboundStream
-		heartbeat heartbeat
+		heartbeat silence.Heartbeat
 	}
 	// directionFailed reports that one direction of the link has failed. It identifies either the inbound stream that could not
 	// be read, or the nonce of the outbound direction that could not send.
@@ -40,10 +43,15 @@ type (
 		nonce uint64
 		cause error
 	}
-	// pathsChecked is the result of checkPaths for the link with a nonce.
-	pathsChecked struct {
-		nonce        uint64
-		hasOtherPath bool
+	// claimChecked is the result of checkClaim for the link with a nonce.
+	claimChecked struct {
+		nonce      uint64
+		isAnswered bool
+	}
+	// reconnected is the result of reconnect for the link with a nonce.
+	reconnected struct {
+		nonce uint64
+		err   error
 	}
 	// bandwidthProbed reports how this server does in a probe that the peer has sent or requested.
 	bandwidthProbed struct{ passed bool }

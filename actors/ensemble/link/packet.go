@@ -29,6 +29,8 @@ const (
 	packetStatus                   // ends a stream: a gRPC status code in one byte, and the reason as text
 	packetMerge                    // empty; see tcp_transport.go
 	packetMergeAck                 // empty
+	packetReceived                 // how many bytes after the preface the sender has received on this connection, in 8 bytes
+	packetResume                   // only as the first packet, in a format of its own: see reconnect.go
 )
 
 const (
@@ -36,6 +38,8 @@ const (
 	maxStatusBytes   = 16 << 10
 	// ioBufferSize is the size of a connection's read buffer, and the size up to which data are copied to save a write.
 	ioBufferSize = 64 << 10
+	// confirmationBytes is how much arrives between two packetReceived. The peer retains that much, besides what is in flight.
+	confirmationBytes = 128 << 10
 )
 
 var errBadPacket = errors.New("protocol error: the peer sent a malformed packet")
@@ -56,6 +60,8 @@ func readPacket(r *bufio.Reader, limit int) (kind byte, body []byte, err error) 
 		valid = size >= 1 && size <= min(limit, maxStatusBytes)
 	case packetMerge, packetMergeAck:
 		valid = size == 0
+	case packetReceived:
+		valid = size == 8
 	}
 	if !valid {
 		return 0, nil, fmt.Errorf("%w (type %d, %d bytes)", errBadPacket, kind, size)
@@ -92,12 +98,13 @@ func decodeStatus(body []byte) error {
 type packetConn struct {
 	reader    *bufio.Reader
 	codec     codec
-	socket    io.Closer
+	conn      *resumableConn
 	fragments fragmentBuffers // only for the reading goroutine
 	received  batchMemory     // likewise
+	confirmed uint64          // likewise: the content of the last packetReceived that was sent
 
 	writeMu sync.Mutex
-	writer  io.Writer // a socketWriter, or TLS on top of one
+	writer  io.Writer // conn
 	parts   [][]byte  // scratch space for an encoded message
 	heads   [32]byte  // scratch space for the protobuf fields around its data
 	scratch []byte    // scratch space for the bytes of one write
@@ -107,9 +114,10 @@ type packetConn struct {
 	cause     error // why the connection was closed, as a gRPC status; set before closed is closed
 }
 
-// newPacketConn returns a packetConn that reads and writes stream, which is socket or TLS on top of it.
-func newPacketConn(stream io.ReadWriter, socket io.Closer) *packetConn {
-	return &packetConn{reader: bufio.NewReaderSize(stream, ioBufferSize), writer: stream, socket: socket,
+// newPacketConn returns a packetConn on a connection whose prefaces are not read or written through it.
+func newPacketConn(first *segment) *packetConn {
+	conn := newResumableConn(first)
+	return &packetConn{reader: bufio.NewReaderSize(conn, ioBufferSize), writer: conn, conn: conn,
 		codec: newCodec(), closed: make(chan struct{})}
 }
 
@@ -121,7 +129,7 @@ func (c *packetConn) close(cause error) error {
 	c.closeOnce.Do(func() {
 		c.cause = cause
 		close(c.closed)
-		_ = c.socket.Close() // nothing depends on unsent data
+		_ = c.conn.Close() // nothing depends on unsent data
 	})
 	return c.cause
 }
@@ -133,7 +141,7 @@ func (c *packetConn) cancel() { _ = c.close(errCanceled) }
 // the previous packet must have been handled.
 func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err error) {
 	c.fragments.recycle()
-	kind, body, err := readPacket(c.reader, limit)
+	kind, body, err := c.nextPacket(limit)
 	switch {
 	case errors.Is(err, errBadPacket):
 		return 0, err
@@ -150,6 +158,23 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 		c.fragments.onPacket(body, m)
 	}
 	return kind, nil
+}
+
+// nextPacket is readPacket, except that it sends and handles packetReceived.
+func (c *packetConn) nextPacket(limit int) (kind byte, body []byte, err error) {
+	for {
+		if received := c.conn.received.Load(); received-c.confirmed >= confirmationBytes && c.conn.isEnabled.Load() {
+			c.confirmed = received
+			c.write(packetReceived, binary.BigEndian.AppendUint64(nil, received))
+		}
+		kind, body, err = readPacket(c.reader, limit)
+		if err != nil || kind != packetReceived {
+			return kind, body, err
+		}
+		if !c.conn.confirm(binary.BigEndian.Uint64(body)) {
+			return 0, nil, fmt.Errorf("%w (it confirms more than was sent)", errBadPacket)
+		}
+	}
 }
 
 // writeMessage writes a packetMessage. It fails only if m cannot be encoded.

@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/backlog"
+	"troupe/cluster/silence"
 	"troupe/wire/peermsg"
 )
 
@@ -150,8 +151,8 @@ type inboundState struct {
 	limit     uint64        // this server's maximum message size, in bytes
 	fragments reassembly
 	deliver   func([]byte) error
-	confirmed uint64                    // number of frames that the peer's last heartbeat has confirmed
-	routine   atomic.Pointer[heartbeat] // the newest heartbeat that waits for the link's next tick
+	confirmed uint64                            // number of frames that the peer's last heartbeat has confirmed
+	routine   atomic.Pointer[silence.Heartbeat] // the newest heartbeat that waits for the link's next tick
 }
 
 // enableDelivery enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the

@@ -33,7 +33,7 @@ func TestSilence_LinkOutlastsAPausedPeerThatTheQuorumNeeds(t *testing.T) {
 	silences := a.followWithoutTheThird(2)
 	b.followWithoutTheThird(1)
 	b.inside(1, func(_ actor.Context, l *Link) { l.peerConn.dropFrames(true) })
-	for range 5 * heartbeatsPerTimeout {
+	for range 5 * silence.TicksPerTimeout {
 		a.tick(2)
 	}
 	if got := a.net.Backlog(2); !silences.IsCutOff() || a.net.IsHeard(2) || got != (backlog.Estimate{IsSilent: true}) {
@@ -48,6 +48,11 @@ func TestSilence_LinkOutlastsAPausedPeerThatTheQuorumNeeds(t *testing.T) {
 	exchange(t, a, b)
 }
 
+// disableReconnecting leaves a link like that of the server with the higher id, which has no connection to continue.
+func (s *testServer) disableReconnecting(peer wire.ServerID) {
+	s.inside(peer, func(_ actor.Context, l *Link) { l.dialed = nil })
+}
+
 // dropFrames drops the frames before they get a number.
 func (p *peerConn) dropFrames(drop bool) {
 	p.mu.Lock()
@@ -57,7 +62,7 @@ func (p *peerConn) dropFrames(drop bool) {
 
 func TestSilence_LinkEndsAfterTheLimit(t *testing.T) {
 	t.Parallel()
-	const want = 10*heartbeatsPerTimeout + 1
+	const want = 10*silence.TicksPerTimeout + 1
 	f, a, b := pair(t, setup{stepped: true})
 	a.followWithoutTheThird(2)
 	b.keepSilentLink(1, 100) // it learns from the heartbeats that it is not heard, and must not close first
@@ -75,10 +80,11 @@ func TestSilence_RestartedPeerReplacesItsLinkWithoutATick(t *testing.T) {
 	t.Parallel()
 	f, a, b := pair(t, setup{stepped: true})
 	a.followWithoutTheThird(2)
+	a.disableReconnecting(2)
 	b.dead.Store(true)
 	f.freeze()
 	b.inside(1, func(_ actor.Context, l *Link) { l.peerConn.dropFrames(true) })
-	for range 2 * heartbeatsPerTimeout {
+	for range 2 * silence.TicksPerTimeout {
 		a.tick(2)
 	}
 	restarted := f.start(t, 2, []wire.ServerID{1}, setup{timeout: time.Minute})
@@ -89,6 +95,7 @@ func TestSilence_PeerThatHasMovedBehindNATReplacesItsLink(t *testing.T) {
 	t.Parallel()
 	f, a, b := pair(t, setup{stepped: true})
 	a.keepSilentLink(2, 100_000)
+	a.disableReconnecting(2)
 	b.dead.Store(true)
 	f.freeze()
 	b.inside(1, func(_ actor.Context, l *Link) { l.peerConn.dropFrames(true) })

@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/actortest/wait"
+	"troupe/cluster/silence"
 	"troupe/wire"
 )
 
@@ -49,7 +50,7 @@ func TestStandby_KeepsTheLinkToAPeerWithAShorterTimeout(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{stepped: true})
 	b.setStandby(1, true)
-	for range 3 * heartbeatsPerTimeout { // all within one tick of server 2
+	for range 3 * silence.TicksPerTimeout { // all within one tick of server 2
 		a.tickAndSettle(b)
 	}
 	if len(a.links[2].downs) > 0 {

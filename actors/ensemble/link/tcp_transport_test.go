@@ -139,7 +139,7 @@ func TestTCPTransport_RefusesBadInput(t *testing.T) {
 		if _, err := conn.Write(append([]byte(tcpPreface), c.sent...)); err != nil {
 			t.Fatal(err)
 		}
-		packets := newPacketConn(conn, conn)
+		packets := newPacketConn(plainSegment(conn))
 		if answer, err := readPreface(packets.reader); string(answer) != tcpPreface {
 			t.Fatalf("%s: preface = %q, %v", name, answer, err)
 		}

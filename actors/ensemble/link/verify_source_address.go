@@ -51,7 +51,7 @@ func (p *peerConn) unconfirmedError() error {
 }
 
 // onClaimed replies to a Hello from an unverified source address, so that the real peer can prove its identity by
-// echoing the nonce. It does not reply if the link already has an inbound stream, but see other_path.go.
+// echoing the nonce. It does not reply if the link already has an inbound stream, but see moved_peer.go.
 func (l *Link) onClaimed(m *identityClaimed) {
 	l.isClaimed = l.up
 	if l.connected && l.in == nil && !l.leaving {

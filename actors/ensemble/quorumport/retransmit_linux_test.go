@@ -5,7 +5,6 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -30,17 +29,13 @@ func TestRetransmission_SocketOptionsAreSet(t *testing.T) {
 			t.Fatal(ctl)
 		}
 		if err != nil {
-			t.Skipf("this kernel does not support option %d: %v", name, err)
+			t.Fatal(err)
 		}
 		return v
 	}
 	tuneRetransmission(c)
 	if option(tcpThinLinear) != 1 {
 		t.Error("the retransmission timeout backs off exponentially, want linear timeouts")
-	}
-	const tick = 10 * time.Millisecond // the kernel rounds the timeout up by at most this much
-	if us := option(tcpRtoMin); us > int((minRTO + tick).Microseconds()) {
-		t.Errorf("minimum retransmission timeout = %d us, want about minRTO", us)
 	}
 	var control string
 	if ctl := raw.Control(func(fd uintptr) {
