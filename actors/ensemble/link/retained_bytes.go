@@ -7,7 +7,7 @@ import (
 
 const retainedChunkSize = 64 << 10
 
-type retainedChunk = [retainedChunkSize]byte
+type retainedChunk [retainedChunkSize]byte
 
 var retainedChunks = sync.Pool{New: func() any { return new(retainedChunk) }}
 

@@ -55,14 +55,22 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// faults are well below syncLimit, which is 10 s. The first also runs without TROUPE_MATRIX.
+// faults are below syncLimit, which is 10 s. Only some run without TROUPE_MATRIX.
 var faults = []struct {
-	name        string
-	killsLeader bool
-	keepsLeader bool // no quorum could elect another
-	inject      func(s *site, leader int)
+	name              string
+	runsAlways        bool
+	needsReconnecting bool // ZooKeeper waits for TCP, and may reach syncLimit
+	killsLeader       bool
+	keepsLeader       bool // no quorum could elect another
+	inject            func(s *site, leader int)
 }{
-	{name: "the leader's machine pauses for 3 s", inject: func(s *site, leader int) { s.pause(leader, 3*time.Second) }},
+	{name: "the leader's machine pauses for 3 s", runsAlways: true, inject: func(s *site, leader int) { s.pause(leader, 3*time.Second) }},
+	{name: "no packets between the servers for 3 s", runsAlways: true, keepsLeader: true,
+		inject: func(s *site, _ int) { s.silenceServers(3 * time.Second) }},
+	{name: "a firewall forgets the servers' connections", runsAlways: true, needsReconnecting: true, keepsLeader: true,
+		inject: (*site).forgetConnections},
+	{name: "no packets between the servers for 8.5 s", needsReconnecting: true, keepsLeader: true,
+		inject: func(s *site, _ int) { s.silenceServers(8500 * time.Millisecond) }},
 	{name: "no packets between the servers for 2 s, and no new connections", keepsLeader: true, inject: (*site).silenceBehindFirewall},
 	{name: "no packets between the servers for 2 s, and DNS denies their names", keepsLeader: true, inject: (*site).silenceWithoutNames},
 	{name: "the round trip between the servers rises to 2.5 s", keepsLeader: true, inject: (*site).delayPackets},
@@ -121,9 +129,9 @@ func (r run) injectFaults(t *testing.T) {
 	clients := startLatches(t, r.ClientClassPath, s.connectString, s.clientProperties)
 	s.clients = clients
 	before := clients.settle(t)
-	for n, fault := range faults {
-		if n > 0 && !r.AllFaults {
-			break
+	for _, fault := range faults {
+		if !fault.runsAlways && !r.AllFaults || fault.needsReconnecting && r.Kind == servers.Apache {
+			continue
 		}
 		leader := s.awaitLeader()
 		epoch := s.epoch(leader)
@@ -177,10 +185,12 @@ func startSite(t *testing.T, r run) *site {
 	for i := range r.Voters {
 		spec.Config = append(spec.Config, fmt.Sprintf("server.%d=%s:%d:%d", i+1, hostName(i), quorumPort, electionPort))
 	}
-	useNameServer := func(server int, spec *servers.ServerSpec) {
-		spec.EnterNamespace = func() error { return errors.Join(network.Enter(server+1), lan.UseResolvConf(s.names.resolvConf)) }
+	adjust := func(server int, spec *servers.ServerSpec) {
+		spec.EnterNamespace = func() error {
+			return errors.Join(network.Enter(server+1), lan.UseResolvConf(s.names.resolvConf), refuseNewSocketOptions())
+		}
 	}
-	s.ensemble, err = mesh.New(mesh.Spec{EnsembleSpec: spec, Partitionable: true, LAN: network, AdjustSpec: useNameServer})
+	s.ensemble, err = mesh.New(mesh.Spec{EnsembleSpec: spec, Partitionable: true, LAN: network, AdjustSpec: adjust})
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		for i, server := range s.ensemble.Servers {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,6 +42,39 @@ func opensPeerConnection(packet []byte) bool {
 	}
 	port := binary.BigEndian.Uint16(segment[2:])
 	return port == quorumPort || port == electionPort
+}
+
+// forgetConnections drops the packets of the servers' present connections until the clients have written again.
+func (s *site) forgetConnections(int) {
+	type flow struct {
+		client [4]byte
+		port   uint16
+	}
+	var opened sync.Map
+	s.network.SetFilter(func(packet []byte) bool {
+		const protocolOffset, tcp, sourceOffset, destinationOffset = 9, 6, 12, 16
+		if packet[protocolOffset] != tcp {
+			return false
+		}
+		segment := packet[4*(packet[0]&0xf):]
+		from, to := binary.BigEndian.Uint16(segment), binary.BigEndian.Uint16(segment[2:])
+		var f flow
+		switch {
+		case to == quorumPort:
+			f = flow{[4]byte(packet[sourceOffset:]), from}
+		case from == quorumPort:
+			f = flow{[4]byte(packet[destinationOffset:]), to}
+		default:
+			return false
+		}
+		if opensPeerConnection(packet) {
+			opened.Store(f, true)
+		}
+		_, isKnown := opened.Load(f)
+		return !isKnown
+	})
+	defer s.network.SetFilter(nil)
+	s.clients.awaitWrites(s.t, 2)
 }
 
 // silenceWithoutNames denies the servers' names until the clients have written again.
