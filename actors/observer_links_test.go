@@ -8,7 +8,6 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/cluster/membership"
-	"troupe/wire/schema"
 )
 
 // newObservers returns the voter 1 and the observers 2 and 3.
@@ -34,7 +33,7 @@ func TestObservers_KnowEachOthersReleaseWithoutALink(t *testing.T) {
 	e.leader()
 	wait.Until(t, "server 2 knows the release of server 3", func() bool {
 		details, _ := e.roles[1].State.PeerDetails(3)
-		return details.MaxClusterVersion == schema.MaxClusterVersion
+		return details.Release != ""
 	})
 	e.awaitObserversLinked(false)
 	wait.NoError(t, func() error {

@@ -51,7 +51,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           manual=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/cmd/troupe/manual
-          notes="See the [changelog]($manual/changelog.md), the [upgrade notes]($manual/upgrade-notes.md) and [installation]($manual/install.md)."
+          notes="See the [changelog]($manual/changelog.md) and [installation]($manual/install.md)."
           if [ -n "$REGISTRY" ]; then
             notes+=" The image is \`$REGISTRY/troupe:${GITHUB_REF_NAME#v}\`, and the chart is \`oci://$REGISTRY/charts/troupe\`."
           fi

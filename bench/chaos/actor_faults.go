@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -21,10 +20,6 @@ func panicFault(s *injector) error {
 	kinds := slices.Clone(actorKinds)
 	s.rnd.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	view, err := faultsocket.View(s.ctx, server.Dir)
-	if errors.Is(err, faultsocket.ErrRefused) { // an earlier release, built with the tag faults, does not show its actors
-		s.detail = kinds[0] + " was told to panic"
-		return sendCommand(server, "panic "+kinds[0])
-	}
 	if err != nil {
 		return unlessExited(server, err)
 	}

@@ -208,11 +208,7 @@ func (e *external) reportOtherRoots(ctx context.Context, conn *client.Conn) erro
 		other := dataset{root: "/" + name}
 		data, stat, err := conn.Get(ctx, other.root, false)
 		owner, isMarked := strings.CutPrefix(string(data), ownerPrefix)
-		if err == nil && !isMarked { // releases before 0.8.0 leave the root empty
-			owner = "an earlier release"
-			_, err = conn.Exists(ctx, other.listedParent(), false)
-		}
-		if err == nil {
+		if err == nil && isMarked {
 			err = e.options.Progressf("%s is from another run (%.100q, %s). If that run has ended, delete it %s",
 				other.root, owner, time.UnixMilli(stat.Ctime).Format(time.DateTime), e.howToDelete(other.root))
 		}

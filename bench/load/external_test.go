@@ -170,15 +170,13 @@ func TestConnect_SurvivesTheLossOfTheLeader(t *testing.T) {
 func TestConnect_NamesLeftoversAndDeletesOnlyItsOwnRoot(t *testing.T) {
 	onBothSystems(t, 1, nil, func(t *testing.T, e *servers.Ensemble, o load.Options) {
 		conn := dial(t, e)
-		const application, earlierRelease = "bench-00000000", "bench-00000001"
-		for _, name := range []string{application, earlierRelease, earlierRelease + "/family"} {
-			_, err := conn.Create(t.Context(), "/"+name, nil, wire.OpenACL, wire.ModePersistent)
-			require.NoError(t, err)
-		}
+		const application = "bench-00000000"
+		_, err := conn.Create(t.Context(), "/"+application, nil, wire.OpenACL, wire.ModePersistent)
+		require.NoError(t, err)
 		failing := o
 		failing.MaxOutage = time.Millisecond
 		failing.OnMeasured = e.Kill
-		_, err := load.Run(t.Context(), failing)
+		_, err = load.Run(t.Context(), failing)
 		left, ok := errors.AsType[*load.LeftoverError](err)
 		if !ok || !strings.HasSuffix(err.Error(), "troupe cli --server "+e.Addrs()+" deleteall "+left.Root) {
 			t.Fatalf("got %v, want the command that deletes the root", err)
@@ -188,10 +186,10 @@ func TestConnect_NamesLeftoversAndDeletesOnlyItsOwnRoot(t *testing.T) {
 		o.Progress = &out
 		_, err = load.Run(t.Context(), o)
 		require.NoError(t, err)
-		if out.find("deleteall "+left.Root) == "" || out.find("deleteall /"+earlierRelease) == "" || out.find(application) != "" {
+		if out.find("deleteall "+left.Root) == "" || out.find(application) != "" {
 			t.Errorf("got %s, want only the benchmarks' roots named", out.text)
 		}
-		checkTopLevel(t, e, application, earlierRelease, left.Root[1:])
+		checkTopLevel(t, e, application, left.Root[1:])
 	})
 }
 

@@ -45,8 +45,8 @@ func CheckFaultInjectionBuild(binary string) error {
 		ErrNoFaultInjection, binary, faultsTag)
 }
 
-// CheckActorFaults returns nil if the actors of a binary can be crashed and delayed. Releases before 0.8.0 need the build
-// tag for that.
+// CheckActorFaults returns nil if the actors of a binary can be crashed and delayed.
+// A binary that inherits no fault socket needs the build tag for that.
 func CheckActorFaults(binary string) error {
 	if inheritsFaultSocket(binary) {
 		return nil

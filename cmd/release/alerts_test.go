@@ -21,11 +21,11 @@ func TestAlerts_PassPromtoolTests(t *testing.T) {
 		}
 	}
 	output(t, exec.Command(tool, "check", "rules", "chart/monitoring/alerts.yml"))
-	output(t, exec.Command(tool, "test", "rules", "testdata/alerts_test.yml", "testdata/alerts_slow_test.yml"))
+	output(t, exec.Command(tool, "test", "rules", "testdata/alerts_test.yml"))
 }
 
 func TestAlerts_EachRuleHasAFiringTest(t *testing.T) {
-	tests := readFile(t, "testdata/alerts_test.yml") + readFile(t, "testdata/alerts_slow_test.yml")
+	tests := readFile(t, "testdata/alerts_test.yml")
 	for _, m := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(readFile(t, "chart/monitoring/alerts.yml"), -1) {
 		if !strings.Contains(tests, `alertname="`+m[1]+`"`) {
 			t.Errorf("no promtool test expects the alert %s to fire", m[1])

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +14,6 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/manual"
 )
 
 func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
@@ -43,18 +41,6 @@ func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 		status, out, errs := do(append([]string{"help"}, strings.Fields(words)...)...)
 		if status != 1 || out != "" || !strings.Contains(errs, "has nothing about \""+words+"\"") {
 			t.Errorf("help %s = status %d, %s%s; want 1 and \"has nothing about\"", words, status, out, errs)
-		}
-	}
-}
-
-func TestHelp_ReleasedPageNamesStillWork(t *testing.T) {
-	const released = "tasks install moving following clickhouse configuration secure operating members growing kubernetes backups monitoring " +
-		"upgrading changes admin trouble recovery keys limits tls logins doors clients testservers differences reliability knownbugs " +
-		"performance measurements inside actors speed testing changelog-archive overview console"
-	for name := range strings.FieldsSeq(released) {
-		followsCommandHelp := slices.ContainsFunc(manual.Pages, func(p manual.Page) bool { return p.Name == name })
-		if page, _, err := newRoot().Find([]string{name}); err != nil || page.Runnable() && !followsCommandHelp {
-			t.Errorf("help %s finds %q, %v; want a page of the manual", name, page.Name(), err)
 		}
 	}
 }

@@ -44,7 +44,6 @@ var serverCommands = map[string]serverCommand{
 	"ensemble health":              {want: "healthy", whileDegraded: "degraded"},
 	"ensemble members":             {args: "--json", want: `"state":"leader","zxid":"0x`},
 	"ensemble transfer-leadership": {args: "--to LEADER", want: "is the leader already"},
-	"ensemble finalize":            {want: "the upgrade is finalized"},
 	"ensemble add":                 {args: "LINE", want: "was a member before"},
 	"ensemble remove":              {args: "9", status: 1, want: "server 9 is not a member"},
 	"ensemble replace":             {args: "9", status: 1, want: "no member matches the id 9"},

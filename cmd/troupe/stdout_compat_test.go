@@ -36,8 +36,7 @@ var operatorScript = []scriptStep{
 	{command: "cli --server $SERVER ls /", lines: []string{`\[app, zookeeper\]`}},
 	{command: "cli --server $SERVER stat /app/config", lines: []string{`cZxid = ` + zxidPattern, `dataVersion = 0`, `dataLength = 5`}},
 	{command: "ensemble health $CFG --wait 1m",
-		lines: []string{`healthy: .*`, `SERVER +HOST +ROLE +STATE +LAG +SAFE TO STOP +VERSION.*`, `cluster version: \d+`}},
-	{command: "ensemble finalize $CFG", lines: []string{`.*cluster version \d+`}},
+		lines: []string{`healthy: .*`, `SERVER +HOST +ROLE +STATE +LAG +SAFE TO STOP +VERSION.*`}},
 	{command: "reload $CFG", lines: []string{`reloaded: the configuration and credentials on disk are in use`}},
 	{command: "backup $CFG --to $DIR/backup", lines: []string{`\S+ has all data at zxid ` + zxidPattern + `: \d+ bytes\.`}},
 	{command: "backup $CFG --to $DIR/backup", lines: []string{`\S+ has all data at zxid ` + zxidPattern + `: nothing was written since\.`}},
@@ -65,7 +64,7 @@ func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 func TestOutput_ScriptWorksWithPreviousRelease(t *testing.T) {
 	t.Parallel()
 	servertest.SkipUnlessLong(t)
-	runOperatorScript(t, servertest.ReleasedBinary(t, cmdtest.PreviousRelease))
+	runOperatorScript(t, servertest.ReleasedBinary(t, servertest.PreviousRelease))
 }
 
 func runOperatorScript(t *testing.T, program string) {

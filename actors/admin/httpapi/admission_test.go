@@ -72,13 +72,13 @@ func TestAccess_ARelayedRequestKeepsItsChannel(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		channel string // "" from an earlier release
+		channel string
 		https   *tlsserver.HTTPS
 		want    int
 	}{
 		{channel: "admin_certificate", want: 200},
 		{channel: "ordinary", https: &tlsserver.HTTPS{NeedCert: true}, want: 403},
-		{https: &tlsserver.HTTPS{NeedCert: true}, want: 200},
+		{https: &tlsserver.HTTPS{NeedCert: true}, want: 403},
 		{https: &tlsserver.HTTPS{}, want: 403},
 		{want: 403},
 	} {

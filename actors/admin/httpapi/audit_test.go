@@ -17,7 +17,7 @@ import (
 
 // documentedOperations has the name of each audited command in the audit log.
 var documentedOperations = map[string]string{
-	"acknowledge": "acknowledge", "end_session": "endSession", "finalize": "finalize", "force_leave": "forceLeave", "handover": "handover",
+	"acknowledge": "acknowledge", "end_session": "endSession", "force_leave": "forceLeave", "handover": "handover",
 	"hold": "hold", "leave": "leave", "reconfig": "reconfig", "reload": "reload", "restore": "restore", "resume": "resume",
 	"set_log_level": "setLogLevel", "shed_connections": "shedConnections", "trace": "trace", "transfer_leadership": "transferLeadership",
 }
@@ -74,18 +74,18 @@ func TestAudit_RecordsTheResultAndTheUser(t *testing.T) {
 		situation, result string
 		commands          []string
 	}{
-		{situation: "own log", result: "success", commands: []string{"acknowledge", "end_session?session=26", "finalize", "force_leave?id=3", "handover",
+		{situation: "own log", result: "success", commands: []string{"acknowledge", "end_session?session=26", "force_leave?id=3", "handover",
 			"hold", "leave", "reload", "resume", "set_log_level?level=info", `shed? {"percentage":1}`, "trace", "transfer_leadership?to=2"}},
 		{situation: "healthy", result: "failure", commands: []string{"end_session", "end_session?session=1", "force_leave?id=x", "reconfig?version=x",
 			"restore", "set_log_level?level=x", "shed", "trace?path=x", "transfer_leadership?to=x", "transfer_leadership?to=9"}},
 		{situation: "refusing", result: "failure", commands: []string{"acknowledge", "force_leave?id=3", "hold", "leave", "reload", "resume"}},
 		{situation: "new follower", result: "failure", commands: []string{"handover"}},
-		{situation: "replacing a member", result: "failure", commands: []string{"finalize", "transfer_leadership?to=3"}},
-		{situation: "without quorum", result: "failure", commands: []string{"end_session?session=26", "finalize", "force_leave?id=3", "hold",
+		{situation: "replacing a member", result: "failure", commands: []string{"transfer_leadership?to=3"}},
+		{situation: "without quorum", result: "failure", commands: []string{"end_session?session=26", "force_leave?id=3", "hold",
 			"reconfig", "resume", "transfer_leadership"}},
 		{situation: "without quorum", result: "invoked", commands: []string{"leave"}},
 		{situation: "pending", result: "invoked", commands: []string{"force_leave?id=3", "hold", "leave", "resume"}},
-		{situation: "finalized", result: "", commands: []string{"finalize", "transfer_leadership?to=1", "reconfig?leaving=3", "servers"}},
+		{situation: "healthy", result: "", commands: []string{"transfer_leadership?to=1", "reconfig?leaving=3", "servers"}},
 	} {
 		for _, command := range c.commands {
 			name, _, _ := strings.Cut(command, "?")

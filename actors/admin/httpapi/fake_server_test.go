@@ -27,9 +27,9 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/logs"
 	"troupe/actors/telemetry/metrics"
+	"troupe/actors/telemetry/version"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // asSuperUser is the Authorization header of a fakeServer's super user.
@@ -71,8 +71,8 @@ func newFakeServer(t *testing.T) *fakeServer {
 	f.state.SetLeader(1)
 	f.state.SyncedFollowers.Store(2)
 	f.state.SetLearnerProgress([]peermsg.LearnerProgress{{Server: 2, Serving: true, AckedZxid: 0x1f}, {Server: 3, Serving: true}})
-	f.state.SetPeerDetails(2, peermsg.ServerDetails{MaxClusterVersion: schema.MaxClusterVersion, AdminURL: "http://:8080"})
-	f.state.SetPeerDetails(3, peermsg.ServerDetails{MaxClusterVersion: schema.MaxClusterVersion})
+	f.state.SetPeerDetails(2, peermsg.ServerDetails{Release: version.Number, AdminURL: "http://:8080"})
+	f.state.SetPeerDetails(3, peermsg.ServerDetails{Release: version.Number})
 	f.options = Options{
 		Info:               info,
 		Events:             new(event.Bus),

@@ -119,7 +119,7 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 }
 
 // exclusion returns why this server's configuration keeps a caller from a route on any member. The executing member
-// may lack that configuration, because its own admin port is on loopback, or run an earlier release.
+// may lack that configuration, because its own admin port is on loopback.
 func (s *relayService) exclusion(q *commandRequest, route string) (status int, why string) {
 	right := access.RightReadMetrics
 	if c := findCommand(strings.TrimPrefix(route, relayedCommandsPath+"/")); c != nil {
@@ -155,10 +155,6 @@ func (s *relayService) channelOf(request peermsg.AdminRequest) access.Channel {
 		if name == request.Channel {
 			return channel
 		}
-	}
-	// Releases before 0.11.0 name no channel. During a rolling upgrade, their admin ports count as configured like this one.
-	if h := s.o.Info.Config.Admin.HTTPS; h != nil && h.NeedCert && request.Authenticated {
-		return access.ChannelAdminCertificate
 	}
 	return access.ChannelOrdinary
 }

@@ -42,7 +42,6 @@ var situations = map[string]func(*fakeServer){
 	"an expiry":      addExpiry,
 	"restored":       addRestore,
 	"standalone":     func(f *fakeServer) { f.cfg.Servers = nil },
-	"finalized":      func(f *fakeServer) { f.tree.ClusterVersion = 200 },
 	"stale version":  func(f *fakeServer) { f.sessionResult = wire.BadVersion },
 	"new follower": func(f *fakeServer) {
 		f.state.SetRole(state.RoleFollower)

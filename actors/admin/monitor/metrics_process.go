@@ -1,7 +1,6 @@
 package monitor
 
 import (
-	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/metrics"
 )
 
@@ -34,5 +33,4 @@ var ownMetrics = []Metric{
 				give("", at)
 			}
 		}},
-	treeGauge("evaluation_version", "the active cluster version", func(d *responder.TreeStats) any { return int(d.ClusterVersion) }),
 }

@@ -26,7 +26,7 @@ func announcementSocket(pid int) string {
 func Announce(text func() []byte) (stop func()) {
 	ln, err := net.Listen("unix", announcementSocket(os.Getpid()))
 	if err != nil {
-		return func() {} // callers of Announcement must do without it anyway, for earlier releases
+		return func() {} // callers of Announcement must do without it anyway
 	}
 	go answerEach(ln, text)
 	return func() { _ = ln.Close() } // nothing is buffered

@@ -126,17 +126,14 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 // TestJoin_CopiesNoSnapshotAfterTakeover: the old ensemble still runs, but another new server already leads the new
 // ensemble, so no snapshot may be copied.
 func TestJoin_CopiesNoSnapshotAfterTakeover(t *testing.T) {
-	port := fakeSrvr(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: leader\n")
 	cfg := config.Default()
 	cfg.MyID = 1
-	cfg.Servers = []membership.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1", ClientPort: port}}
-	// A peer of an earlier release shows its takeover only at its client port.
-	for _, peers := range []fakePeers{{&peermsg.Migration{Server: 2, Phase: peermsg.MigrationTakenOver}}, {}} {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		if _, err := follow(&cfg, peers, fakeLeader(t, snapshotSync)).Join(ctx, apache.Options{}); err != ErrTakenOver {
-			t.Errorf("with the peer's answer %v: %v, want %v", peers.answer, err, ErrTakenOver)
-		}
+	cfg.Servers = []membership.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1"}}
+	peers := fakePeers{&peermsg.Migration{Server: 2, Phase: peermsg.MigrationTakenOver}}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if _, err := follow(&cfg, peers, fakeLeader(t, snapshotSync)).Join(ctx, apache.Options{}); err != ErrTakenOver {
+		t.Errorf("with the peer's answer %v: %v, want %v", peers.answer, err, ErrTakenOver)
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// A dry run has files of its own, so that a server of an earlier release cannot mistake it for a takeover.
 const (
 	preflightFileName       = "troupe_takeover.check"
 	preflightAnswerFileName = "troupe_takeover.checked"
@@ -58,7 +57,7 @@ func RequestPreflight(ctx context.Context, dataDir string, q TakeoverRequest) (P
 	case errors.Is(ctx.Err(), context.Canceled):
 		return Preflight{}, errors.New(reasonInterrupted)
 	case unread:
-		return Preflight{}, errors.New("the server has not read the request: see 'troupe status', and restart the server if it runs a release before 0.5.0")
+		return Preflight{}, errors.New("the server has not read the request: see 'troupe status'")
 	}
 	return Preflight{}, errors.New("the server has not finished checking the preconditions: see its log")
 }

@@ -9,7 +9,6 @@ import (
 	"net"
 	"time"
 
-	"troupe/actors/ensemble/peerrpc"
 	"troupe/wire/peermsg"
 )
 
@@ -82,9 +81,6 @@ func (p *peerConn) expediteLocked() {
 // runBypass serves one bypass connection. If copies are due after its end, the link's next heartbeat starts another.
 func (p *peerConn) runBypass(b *bypass) {
 	c, err := p.openSideConn(b.ctx, peermsg.SideConnection{Purpose: peermsg.PurposeBypass})
-	if errors.Is(err, peerrpc.ErrTunnelUnsupported) {
-		return
-	}
 	if err == nil {
 		err = errors.Join(p.copyUrgent(b, c), c.Close())
 	}

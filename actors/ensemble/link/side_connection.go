@@ -6,7 +6,6 @@ import (
 	"net"
 	"time"
 
-	"troupe/actors/ensemble/peerrpc"
 	"troupe/wire/peermsg"
 )
 
@@ -34,7 +33,6 @@ func (p *peerConn) openSideConn(ctx context.Context, request peermsg.SideConnect
 	switch {
 	case err == nil:
 	case ctx.Err() != nil: // the link reports its own end
-	case errors.Is(err, peerrpc.ErrTunnelUnsupported): // expected during an upgrade
 	case p.sideLogFilter.IsNew(""):
 		p.network.o.Log.Warn().Str("code", "side_connection_failed").Int64("peer", int64(p.peer)).Err(err).
 			Msg("cannot open a second connection to the peer's quorum port, so clients' heartbeats wait behind writes, " +

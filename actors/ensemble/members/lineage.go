@@ -96,7 +96,7 @@ func (p *lineageProber) probeRequest(own peermsg.SplitBrainInfo) peermsg.NodeInf
 }
 
 func lineageIn(answer peermsg.NodeInfo) *peermsg.SplitBrainInfo {
-	answer.SplitBrainInfo.ProcessID = answer.ProcessID // release 0.2.0 sends it only here
+	answer.SplitBrainInfo.ProcessID = answer.ProcessID
 	return answer.SplitBrainInfo
 }
 

@@ -47,8 +47,7 @@ func (l *linkedPeers) observerDetails(process uint64) map[wire.ServerID]peermsg.
 	return all
 }
 
-// learnObserverDetails takes a leader's word for the observers to which this server has no link. A leader of release 0.7.0
-// tells nothing, and their details are then unknown rather than out of date.
+// learnObserverDetails takes a leader's word for the observers to which this server has no link.
 func (l *linkedPeers) learnObserverDetails(told map[wire.ServerID]peermsg.ServerDetails) {
 	config := l.view.QuorumConfig()
 	for _, id := range config.Observers {

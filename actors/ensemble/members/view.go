@@ -184,7 +184,7 @@ func (v *activeView) observeMembership() {
 // listingOf returns the addresses at which a peer dials the members.
 func listingOf(l *peermsg.SplitBrainInfo) (listing membership.Membership) {
 	ids := slices.Sorted(maps.Keys(l.CommittedAddresses))
-	if len(ids) != len(l.Members) { // release 0.2.0 sends no ids
+	if len(ids) != len(l.Members) {
 		return listing
 	}
 	for i, id := range ids {

@@ -11,7 +11,7 @@ import (
 )
 
 // A link that this server does not need (node.Machine.NeedsLink) is optional. The other server may need it all the same:
-// it may know of a promotion, or run release 0.7.0. So an optional link is started when the other server asks for it, and
+// it may know of a promotion. So an optional link is started when the other server asks for it, and
 // ends when it goes down, or when both servers call it optional.
 
 // isOptional may be called by any goroutine.

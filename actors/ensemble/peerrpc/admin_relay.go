@@ -35,7 +35,7 @@ const (
 )
 
 // ErrRelayUnsupported means that a member answers, but cannot execute relayed admin requests.
-var ErrRelayUnsupported = errors.New("it runs an earlier release, or is still starting")
+var ErrRelayUnsupported = errors.New("it is still starting")
 
 // AdminHandler executes the admin requests that other members relay.
 type AdminHandler interface {

@@ -49,7 +49,7 @@ func (e *Endpoint) record(l *linkState, s *failureStreak, err error) {
 
 func (l *linkState) failure() string {
 	err := cmp.Or(l.queries.lasting(), l.comparisons.lasting())
-	if err == nil || l.hello.SplitBrainInfo == nil { // a release without that field answers no periodic requests
+	if err == nil {
 		return ""
 	}
 	return fmt.Sprintf("the link to server %d is up, but requests to its quorum port keep failing (%s), so 'troupe top', the comparison of "+

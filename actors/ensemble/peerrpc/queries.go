@@ -95,7 +95,7 @@ func serveMigration(c *call) {
 	c.respond(response)
 }
 
-// Credentials sends the questions of a blind comparison to a linked peer. Release 0.6.0 and earlier give no answers.
+// Credentials sends the questions of a blind comparison to a linked peer.
 func (e *Endpoint) Credentials(ctx context.Context, id wire.ServerID, questions map[string][]byte) (map[string][]byte, error) {
 	l := e.link(id)
 	if l == nil {
@@ -126,7 +126,7 @@ func (e *Endpoint) Usage(ctx context.Context, id wire.ServerID) (json.RawMessage
 		return nil, errors.New("the request for the peer's busiest clients timed out")
 	case err == nil && response.Usage == nil:
 		return nil, errors.New("the peer did not report its busiest clients: " +
-			"it does not serve clients, does not know this server's address, or runs an earlier release")
+			"it does not serve clients, or does not know this server's address")
 	}
 	return response.Usage, err
 }

@@ -26,9 +26,6 @@ type BackupHandler interface {
 	ServeBackup(net.Conn)
 }
 
-// ErrTunnelUnsupported means that a server does not know the kind of tunnel that it was asked for.
-var ErrTunnelUnsupported = errors.New("the server runs an earlier release")
-
 // OpenBackupTunnel returns a connection to a member's admin API.
 func (c Client) OpenBackupTunnel(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
 	return c.openTunnel(ctx, address, "backup through its quorum port", newRequest(peermsg.NodeInfo{BackupTunnel: true}), timeout)
@@ -69,7 +66,7 @@ func (c Client) openTunnel(ctx context.Context, address, what string, request []
 	case response.PendingReason != "":
 		err = fmt.Errorf("the server refuses a %s: %s", what, response.PendingReason)
 	default:
-		err = fmt.Errorf("%w, which serves no %s", ErrTunnelUnsupported, what)
+		err = fmt.Errorf("the server serves no %s", what)
 	}
 	conn.discard()
 	return nil, err

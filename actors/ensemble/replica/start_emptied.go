@@ -59,11 +59,8 @@ func (s *starter) askPeer(ctx context.Context, line membership.Server) startup.P
 	query := peermsg.NodeInfo{ProcessID: s.o.ProcessID, SplitBrainInfo: &peermsg.SplitBrainInfo{Server: wire.Nobody}}
 	answer, queryErr := requests.Probe(ctx, line.QuorumAddress(), query)
 	progress, err := requests.Migration(ctx, line.QuorumAddress())
-	if err != nil {
+	if err != nil || progress == nil {
 		return p
-	}
-	if progress == nil { // a release before 0.5.0
-		progress = &peermsg.Migration{}
 	}
 	if log := answer.SplitBrainInfo; queryErr == nil && log != nil && log.Server == line.ID {
 		p.HasAnswered = true

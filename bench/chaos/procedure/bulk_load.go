@@ -48,7 +48,7 @@ func listAndRemoveBulk(ctx context.Context, conn *client.Conn) error {
 	switch features, err := conn.Features(ctx); {
 	case err != nil:
 		return err
-	case features != wire.AllFeatures: // at an early cluster version
+	case features != wire.AllFeatures:
 		return chaos.DeleteSubtree(ctx, conn, bulkPath)
 	}
 	reply, err := conn.Do(ctx, &wire.ListChildren{Path: bulkPath, More: true, Stats: true, Data: true})

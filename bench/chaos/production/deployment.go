@@ -193,7 +193,6 @@ func (d *Deployment) configureMachine(machine int, spec *servers.ServerSpec) {
 	lines := []string{
 		fmt.Sprint("snapCount=", profile.SnapCount),
 		fmt.Sprint("jute.maxbuffer=", profile.MaxRequestBytes),
-		fmt.Sprint("upgrade.autoFinalize=", d.Options.PreviousBinary == ""),
 		// The sessions of killed commands must expire before the final trees are read.
 		fmt.Sprint("maxSessionTimeout=", history.SessionTimeout.Milliseconds()),
 		fmt.Sprint("audit.enable=", profile.Audit),

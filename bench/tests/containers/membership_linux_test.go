@@ -135,26 +135,24 @@ func TestStoredWildcard_RecoversWithoutAQuorum(t *testing.T) {
 }
 
 func TestStoredWildcard_IsReportedWithARemedyThatWorks(t *testing.T) {
-	for name, upgraded := range map[string][]int{"before the upgrade": nil, "after the upgrade": {2, 3, 1}} {
-		t.Run(name, func(t *testing.T) {
-			c := newCompose(t)
-			c.storeWildcard("ensemble add 2=zoo2:2888:3888:observer;2181 zoo.cfg")
-			c.expect(2, 0, "", "ensemble add 2=zoo2:2888:3888 zoo.cfg")
-			for _, id := range upgraded {
-				c.up(id)
-			}
-			c.expect(2, 0, "troupe ensemble replace 1=zoo1:2888:3888", "check zoo.cfg")
-			c.eventually(1, 1, "might not be able to rejoin", "ensemble health zoo.cfg --can-stop self")
-			report := c.eventually(2, 3, "3 of 3 voters healthy", "ensemble health zoo.cfg")
-			remedy := regexp.MustCompile(`run 'troupe (.*)'`).FindStringSubmatch(report)
-			if remedy == nil {
-				t.Fatal("the report has no remedy")
-			}
-			c.expect(2, 0, "", remedy[1]+" zoo.cfg")
-			c.wantStored(1, map[int]int{1: 1, 2: 2, 3: 3})
-			c.eventually(1, 0, "it is safe to stop", "ensemble health zoo.cfg --can-stop self")
-		})
+	c := newCompose(t)
+	c.storeWildcard("ensemble add 2=zoo2:2888:3888:observer;2181 zoo.cfg")
+	c.expect(2, 0, "", "ensemble add 2=zoo2:2888:3888 zoo.cfg")
+	for id := 1; id <= 3; id++ {
+		c.kill(id)
 	}
+	c.up(1, 2, 3)
+	c.eventually(2, 3, "3 of 3 voters healthy", "ensemble health zoo.cfg")
+	c.expect(2, 0, "troupe ensemble replace 1=zoo1:2888:3888", "check zoo.cfg")
+	c.eventually(1, 1, "might not be able to rejoin", "ensemble health zoo.cfg --can-stop self")
+	report := c.eventually(2, 3, "3 of 3 voters healthy", "ensemble health zoo.cfg")
+	remedy := regexp.MustCompile(`run 'troupe (.*)'`).FindStringSubmatch(report)
+	if remedy == nil {
+		t.Fatal("the report has no remedy")
+	}
+	c.expect(2, 0, "", remedy[1]+" zoo.cfg")
+	c.wantStored(1, map[int]int{1: 1, 2: 2, 3: 3})
+	c.eventually(1, 0, "it is safe to stop", "ensemble health zoo.cfg --can-stop self")
 }
 
 func TestNetworkMistakes_AreNamed(t *testing.T) {

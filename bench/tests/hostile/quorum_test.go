@@ -15,8 +15,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// preface is the start of an HTTP/2 connection, as peers use it: the client preface and an empty SETTINGS frame.
-var preface = append([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), 0, 0, 0, 4, 0, 0, 0, 0, 0)
+// preface is the start of a link's connection.
+var preface = []byte("P\x00troupe peer packets 1\n")
 
 // tlsHello is a TLS record header that announces a 16 KiB handshake message.
 var tlsHello = []byte{22, 3, 1, 0x40, 0, 1, 0, 0x3f, 0xfc, 3, 3}
@@ -24,10 +24,9 @@ var tlsHello = []byte{22, 3, 1, 0x40, 0, 1, 0, 0x3f, 0xfc, 3, 3}
 // quorumAttackers returns the attackers of the quorum port. The server disconnects any peer that does not identify
 // itself within five seconds, so all of them end in time.
 func quorumAttackers() []attacker {
-	frame := func(length int, kind byte) []byte { // an HTTP/2 frame header for stream 1
-		return []byte{byte(length >> 16), byte(length >> 8), byte(length), kind, 0, 0, 0, 0, 1}
+	packet := func(length int) []byte { // the header of a packet with a message
+		return []byte{1, byte(length >> 16), byte(length >> 8), byte(length)}
 	}
-	const headers, data, settings = 1, 0, 4
 	return []attacker{
 		{name: "garbage", conns: 50, every: 500 * time.Millisecond, send: bytesOf(garbage(8000)), closed: true},
 		{name: "garbage behind the preface", conns: 50, every: 500 * time.Millisecond, send: bytesOf(preface, garbage(8000)), closed: true},
@@ -36,11 +35,10 @@ func quorumAttackers() []attacker {
 			_, err := w.Write([][]byte{nil, preface[:10], preface, tlsHello}[i%4])
 			return err
 		}, closed: true},
-		{name: "huge frames", conns: 50, every: 500 * time.Millisecond, send: bytesOf(preface, frame(1<<24-1, headers), megabyte), closed: true},
-		{name: "half frames", conns: 100, send: bytesOf(preface, frame(1<<14, headers), megabyte[:1<<13]), closed: true},
-		{name: "endless data and settings", conns: 4,
-			send: endless(preface, append(frame(0, settings)[:5], append(make([]byte, 4), append(frame(1<<14, data), megabyte[:1<<14]...)...)...),
-				1000, 0), closed: true},
+		{name: "HTTP/2", conns: 50, every: 500 * time.Millisecond, send: bytesOf([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")), closed: true},
+		{name: "huge packets", conns: 50, every: 500 * time.Millisecond, send: bytesOf(preface, packet(1<<24-1), megabyte), closed: true},
+		{name: "half packets", conns: 100, send: bytesOf(preface, packet(1<<14), megabyte[:1<<13]), closed: true},
+		{name: "endless packets", conns: 4, send: endless(preface, append(packet(1<<14), megabyte[:1<<14]...), 1000, 0), closed: true},
 	}
 }
 

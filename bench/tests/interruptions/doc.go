@@ -3,6 +3,5 @@
 //
 // The servers have their default timeouts, and a private network that drops packets. The tests need Linux and
 // TROUPE_LONG=1. They run one fault, and with TROUPE_MATRIX=all every fault, also with TLS and five voters. With
-// TROUPE_TARGET=apache they run against Apache ZooKeeper, which validates them, and with TROUPE_TARGET=0.12.0 against that
-// release, which fails them.
+// TROUPE_TARGET=apache they run against Apache ZooKeeper, which validates them.
 package interruptions

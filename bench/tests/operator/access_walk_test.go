@@ -47,7 +47,7 @@ var commandEffects = map[effect]string{
 		is_read_only last_snapshot leader log_level lost_writes monitor observers ruok server_stats servers sessions stats system_properties
 		top voting_view watch_list watch_summary watches watches_by_path zabstate`,
 	readsZnodes: `export_subtree znode`,
-	controls: `acknowledge connection_stat_reset end_session finalize force_leave handover hold leave observer_connection_stat_reset
+	controls: `acknowledge connection_stat_reset end_session force_leave handover hold leave observer_connection_stat_reset
 		reconfig reload resume set_log_level set_trace_mask shed_connections stat_reset transfer_leadership`,
 	bypassesACLs: `backup_barrier restore snapshot trace trace_lines transactions`,
 }

@@ -66,15 +66,12 @@ mv "$1.new" "$1"`
 	return root, nil
 })
 
-// previousCommit is the last release.
-const previousCommit = "37ed9516"
-
 // currentPackage returns the path of the working tree's Debian package.
 func currentPackage(t *testing.T) string { return packageOf(t, ".", servertest.TroupeBinary(t)) }
 
 // previousPackage returns the path of the last release's Debian package, with that release's units and scripts.
 func previousPackage(t *testing.T) string {
-	return packageOf(t, servertest.ReleasedSource(t, previousCommit), servertest.ReleasedBinary(t, previousCommit))
+	return packageOf(t, servertest.ReleasedSource(t, servertest.PreviousRelease), servertest.ReleasedBinary(t, servertest.PreviousRelease))
 }
 
 // packages has a function for each source directory, which builds its package once.

@@ -33,7 +33,6 @@ func TestProcedures_NoneUndoesAnEarlierOne(t *testing.T) {
 	// The last procedure of the random order needs one after it, too.
 	o.perform(procedure{name: "add a user", run: (*operator).addUser})
 	o.onServer("zk1", o.upgradeSteps()[6])
-	o.perform(procedure{name: "downgrade", run: (*operator).downgrade})
 }
 
 // procedure is a task from the manual. It leaves the writers running, or retires them.
@@ -70,7 +69,6 @@ type operator struct {
 	random   *rand.Rand
 	members  []string // by server id, from 1
 	upgraded bool
-	held     bool // an upgrade has disabled the automatic finalization
 
 	// Credentials are arguments of "troupe cli" that need them.
 	current map[string]string // by owner
@@ -173,9 +171,6 @@ func (o *operator) check() {
 		script += fmt.Sprintf("openssl s_client -connect %s:2281 -cert held/client.pem </dev/null 2>&1 | openssl x509 -noout -serial | grep -x %s\n",
 			host, o.certificates[host])
 		onHost := "cd /etc/troupe; systemctl is-enabled troupe; systemctl is-active troupe; test ! -s secret.accept; md5sum secret | grep " + o.secret
-		if o.held {
-			onHost += "; grep -x upgrade.autoFinalize=false zoo.cfg"
-		}
 		script += fmt.Sprintf("ssh root@%s 'set -ex; %s'\n) >%[1]s.out 2>&1 &\n%[1]s=$!\n", host, onHost)
 	}
 	for _, host := range o.members {
@@ -363,11 +358,11 @@ func (o *operator) packageSteps(heading string, want int) []string {
 	return steps
 }
 
-func (o *operator) upgradeSteps() []string { return o.packageSteps("## Rolling upgrade", 6) }
+func (o *operator) upgradeSteps() []string { return o.packageSteps("## Rolling upgrade", 4) }
 
 // prepareUpgrade gives every server both packages and the new binary.
 func (o *operator) prepareUpgrade() {
-	_, onServers := cutAfter(o.t, o.upgradeSteps()[1], "sh copy.sh")
+	onServers := o.upgradeSteps()[1]
 	for _, deb := range []string{currentPackage(o.t), previousPackage(o.t)} {
 		o.share(deb, filepath.Base(deb))
 	}
@@ -385,9 +380,6 @@ func (o *operator) installOn(host, steps string) {
 
 func (o *operator) upgrade() {
 	steps := o.upgradeSteps()
-	hold, _ := cutAfter(o.t, steps[1], "sh copy.sh")
-	o.onAdmin(hold)
-	o.held = true
 	o.prepareUpgrade()
 	for _, i := range o.random.Perm(len(o.members)) {
 		o.installOn(o.members[i], steps[2]+steps[3])
@@ -396,7 +388,7 @@ func (o *operator) upgrade() {
 }
 
 func (o *operator) rollBack() {
-	steps := o.packageSteps("## Roll back before finalization", 4)
+	steps := o.packageSteps("## Roll back", 4)
 	o.prepareUpgrade() // for the servers that have joined since the upgrade
 	o.installOn("zk1", steps[1]+steps[2])
 	o.onServer("zk3", "await sh -c '"+strings.TrimSpace(steps[3])+"'") // on a stalled machine, another server may win the election
@@ -409,23 +401,4 @@ func (o *operator) rollBack() {
 func (o *operator) restore() {
 	o.onAdmin("load retire " + o.addresses() + "\n" + awaitBackup + commandsOf(o.t, "restore", "## Restore an ensemble") +
 		"ssh root@zk1 test ! -e /var/backups/restore")
-}
-
-func (o *operator) downgrade() {
-	steps := o.packageSteps("## Downgrade after finalization", 6)
-	o.prepareUpgrade()
-	o.run(admin, "load retire "+o.addresses())
-	leader := o.valueOf(findLeader(steps[1]) + "echo $leader")
-	followers := slices.DeleteFunc(slices.Clone(o.members), func(host string) bool { return host == leader })
-	for _, host := range append(followers, leader) {
-		o.onServer(host, steps[2])
-	}
-	o.onServer(leader, steps[3]+"for host in "+strings.Join(followers, " ")+"; do scp -r /var/tmp/downgrade root@$host:/var/tmp/; done")
-	for _, step := range steps[4:6] {
-		for _, host := range o.members {
-			o.onServer(host, step)
-		}
-	}
-	compare := substitute(o.t, steps[6], "sasl:super", o.valueOf("cat super.auth")) // in place of the prompt
-	wantInOrder(o.t, o.onServer("zk1", compare+"systemctl start troupe-backup"), "Equal: ")
 }

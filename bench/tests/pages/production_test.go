@@ -161,12 +161,6 @@ fails sh push.sh zk1 nowhere`)
 	const revoke = "sh push.sh zk2\nfails ssh root@zk2 grep billing /etc/troupe/jaas.conf\n"
 	s.run(admin, inPKI+restore+revoke)
 
-	// The script of release 0.7.0 has recorded only checksums.
-	s.run(admin, inPKI+restore+`ssh root@zk2 sed -i 1d /etc/troupe/copied.sha256
-fails sh push.sh zk2
-ssh root@zk2 cat /etc/troupe/copied.sha256 > zk2.sha256
-`+revoke)
-
 	// A directory without a record may copy equal files, which does not outdate the other directory.
 	s.run(admin, `cp -a troupe-pki equal-pki
 (cd equal-pki && rm copies.log && sh copy.sh zk1)

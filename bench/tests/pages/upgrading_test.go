@@ -8,24 +8,19 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// olderRelease returns the binary of a release with an earlier cluster version.
-func olderRelease(t *testing.T) string {
+func previousRelease(t *testing.T) string {
 	t.Helper()
-	servertest.SkipUnlessLong(t)
-	return servertest.ReleasedBinary(t, "bbcf546b")
+	return servertest.ReleasedBinary(t, servertest.PreviousRelease)
 }
 
 // withoutPackage returns the steps of a procedure of the page, with the manual's replacements for a server without the package.
-// The binary of the older release is troupe-previous.
+// The binary of the previous release is troupe-previous.
 func withoutPackage(t *testing.T, heading string, want int) []string {
 	t.Helper()
 	replace := strings.NewReplacer(
-		"dpkg -i /root/troupe_0.13.0_amd64.deb\nsystemctl start troupe", "troupe-previous start zoo.cfg",
 		"dpkg -i /root/troupe_0.13.0_amd64.deb", "troupe-previous restart zoo.cfg",
 		"dpkg -i /root/troupe_0.14.0_amd64.deb", "troupe restart zoo.cfg",
-		"systemctl stop troupe-backup troupe", "troupe stop zoo.cfg",
-		"localhost:2281 --auth sasl:super \\\n  --tls-ca /etc/troupe/ca.pem --tls-cert /etc/troupe/server.pem", "localhost:2181",
-		"sh copy.sh", "#", "dpkg-deb", "#")
+		"dpkg-deb", "#")
 	steps := stepsOf(t, "upgrading", heading, want)
 	for i, step := range steps {
 		steps[i] = replace.Replace(step)
@@ -53,37 +48,27 @@ func rollBack(steps []string) string {
 		restartWith(steps[1]+steps[2], "zk2") + restartWith(steps[1]+steps[2], "zk3")
 }
 
-func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T) {
+func TestUpgrading_UpgradeAndRollbackRunAsPrintedUnderLoad(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s := newPlainSite(t)
-	s.addBinary(olderRelease(t), "troupe-previous")
-	upgrade, rollback := withoutPackage(t, "## Rolling upgrade", 6), withoutPackage(t, "## Roll back before finalization", 4)
-	downgrade := withoutPackage(t, "## Downgrade after finalization", 6)
-	stopLeaderLast := findLeader(downgrade[1]) + "for host in $followers $leader; do\n" + on(downgrade[2], "$host") + "done\nload stop\n"
-	copyExport := "for host in $followers; do ssh root@$leader tar -cC /var/tmp downgrade | ssh root@$host tar -xC /var/tmp; done\n"
-	undo := onAll("troupe stop zoo.cfg\ncd /var/lib/troupe\nrm -r troupe version-2\nmv finalized troupe") + onAll("troupe start zoo.cfg") + onAll(awaitHealthy)
+	s.addBinary(previousRelease(t), "troupe-previous")
+	upgrade, rollback := withoutPackage(t, "## Rolling upgrade", 4), withoutPackage(t, "## Roll back", 4)
 
-	out := s.run(admin, onAll("useradd --system troupe")+configure("clientPort=2181")+startUnderLoad("troupe-previous", ":2181")+
+	out := s.run(admin, configure("clientPort=2181")+startUnderLoad("troupe-previous", ":2181")+
 		onAll(upgrade[1])+leaderLast(upgrade[2]+upgrade[3])+
 		rollBack(rollback)+
-		leaderLast(upgrade[2]+upgrade[3])+on(upgrade[6], "zk2")+"load check\n"+
-		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+
-		onAll(awaitHealthy)+"load verify\n"+
-		undo+"load verify\n")
+		leaderLast(upgrade[2]+upgrade[3])+"load check\nload stop\nload verify\n")
 	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)
-	const held = "cluster version: 7 (held; 'troupe ensemble finalize' raises it to 8"
-	wantInOrder(t, out, slices.Concat([]string{"A server would start with it."}, restarts, []string{held}, restarts, restarts,
-		[]string{held, "the upgrade is finalized: cluster version 8", "/var/tmp/downgrade/version-2/snapshot.", "Equal: ", "cluster version: 8"})...)
+	wantInOrder(t, out, slices.Concat([]string{"A server would start with it."}, restarts, restarts, restarts)...)
 }
 
 func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	programs := map[string]string{"troupe-previous": wrapper(olderRelease(t))}
-	upgrade := withoutPackage(t, "## Rolling upgrade", 6)
+	programs := map[string]string{"troupe-previous": wrapper(previousRelease(t))}
+	upgrade := withoutPackage(t, "## Rolling upgrade", 4)
 	out := carryOut(t, plain+"troupe stop zoo.cfg\nrm -r /var/lib/troupe/*\ntroupe-previous start zoo.cfg\n"+
-		upgrade[1]+"troupe restart zoo.cfg\ntroupe cli create /new written\ntroupe-previous restart zoo.cfg\ntroupe cli get /new\n"+
-		"troupe restart zoo.cfg\n"+upgrade[6]+"troupe-previous restart zoo.cfg || echo refused\n", programs)
-	wantInOrder(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 8", "\nrefused\n")
+		upgrade[1]+"troupe restart zoo.cfg\ntroupe cli create /new written\ntroupe-previous restart zoo.cfg\ntroupe cli get /new\n", programs)
+	wantInOrder(t, out, "\nwritten\n")
 }

@@ -45,7 +45,7 @@ func (m *managed) wantNeverFenced(which ...int) {
 	}
 }
 
-// TestSplitBrain_WrongAddressStopsNeitherEnsemble also lets a new release meet the last one, which fenced itself.
+// TestSplitBrain_WrongAddressStopsNeitherEnsemble also lets a new release meet the last one.
 func TestSplitBrain_WrongAddressStopsNeitherEnsemble(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -69,7 +69,7 @@ func TestSplitBrain_WrongAddressStopsNeitherEnsemble(t *testing.T) {
 			start := func(which ...int) {
 				programs := []string{binary(t), binary(t)}
 				if c.released != nil {
-					programs[c.released[0]/3] = servertest.ReleasedBinary(t, "bbcf546b")
+					programs[c.released[0]/3] = servertest.ReleasedBinary(t, servertest.PreviousRelease)
 				}
 				require.NoError(t, inParallel(len(which), func(i int) error { return m.startWith(which[i], programs[which[i]/3]) }))
 			}

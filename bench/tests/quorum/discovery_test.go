@@ -184,15 +184,13 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 	l.checkAckedWrites(m.wantEqualTrees())
 }
 
-// TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades an ensemble under load without finalizing the cluster
-// version, rolls back, and upgrades permanently. It then restores a backup that the earlier release has taken.
+// The test also restores a backup that the previous release has taken.
 func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
-	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")
-	roll := func(l *load, program string, lines ...string) {
-		m.lines = func(int) []string { return lines }
+	m, released := manage(t, 3), servertest.ReleasedBinary(t, servertest.PreviousRelease)
+	roll := func(l *load, program string) {
 		for i := range 3 {
 			m.stop(i)
 			require.NoError(m.T, m.startWith(i, program))
@@ -203,11 +201,11 @@ func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	m.put(0, mark)
 	backup := filepath.Join(t.TempDir(), "backup")
 	if out, err := exec.CommandContext(m.ctx, released, "backup", "--to", backup, filepath.Join(m.Dir(0), "zoo.cfg")).CombinedOutput(); err != nil {
-		t.Fatalf("the earlier release's backup command failed: %v: %s", err, out)
+		t.Fatalf("the previous release's backup command failed: %v: %s", err, out)
 	}
 	m.put(0, "/later")
 	l := m.load(3, 10)
-	roll(l, binary(t), "upgrade.autoFinalize=false")
+	roll(l, binary(t))
 	roll(l, released)
 	roll(l, binary(t))
 	l.end()

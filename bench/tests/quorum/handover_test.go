@@ -24,12 +24,7 @@ import (
 func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes", "upgrade.autoFinalize=false"}}})
-	e.handOver("stop before finalization", e.stopLeader)
-	e.up()
-	if out, err := e.troupe("ensemble", "finalize", filepath.Join(e.Dir(e.leader()), "zoo.cfg"), "--wait", waitTimeout.String()); err != nil {
-		t.Fatalf("finalize: %v\n%s", err, out)
-	}
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes"}}})
 	e.handOver("transfer-leadership", func(leader int) []int {
 		out, err := e.troupe("ensemble", "transfer-leadership", filepath.Join(e.Dir(leader), "zoo.cfg"), "--wait", waitTimeout.String())
 		if err != nil && !strings.Contains(out, "was elected instead") { // on a stalled machine, the others become eligible again
@@ -41,12 +36,10 @@ func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 	e.handOver("demotion by reconfig", e.demoteLeader)
 }
 
-// TestHandover_FromThePreviousReleaseKeepsUpgradedWriters: the previous release steps down without pausing writes, so
-// the upgraded servers resubmit those that it drops.
 func TestHandover_FromThePreviousReleaseKeepsUpgradedWriters(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Binary: servertest.ReleasedBinary(t, "a337e7b8")}})
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Binary: servertest.ReleasedBinary(t, servertest.PreviousRelease)}})
 	leader := e.leader()
 	for _, i := range e.others(leader) {
 		e.Servers[i].SetBinary(binary(t))

@@ -210,12 +210,11 @@ func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) 
 	m.wantPaths(live)
 }
 
-func TestRestore_PinnedEnsembleReplacesAMemberThatHasNeverServed(t *testing.T) {
+func TestRestore_EnsembleReplacesAMemberThatHasNeverServed(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0, 1, 2)
-	m.lines = func(int) []string { return []string{"upgrade.autoFinalize=false"} }
 	m.restore(backup, 0, 1, 2)
 	m.up(0, 1)
 	m.put(0, "/written-without-the-third")

@@ -10,13 +10,12 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestUpgrade_ServersRestartAtNewAddresses upgrades from release a337e7b8, which stores some members by IP address,
-// while each server restarts at a new address, as pods do in a rolling update.
+// Each server restarts at a new address, as pods do in a rolling update.
 func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
-	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")
+	m, released := manage(t, 3), servertest.ReleasedBinary(t, servertest.PreviousRelease)
 	require.NoError(m.T, inParallel(3, func(i int) error { return m.startWith(i, released) }))
 	m.put(0, mark)
 	for i := 2; i >= 0; i-- {

@@ -153,20 +153,6 @@ func TestAbsentMember_SecuredEnsembleHasAllFeaturesWithAQuorum(t *testing.T) {
 			c.startAndServe(0, 1)
 			c.wantAllFeatures(c.set)
 		},
-		"restore without automatic finalization": func(c *securedCluster) {
-			for _, s := range c.sites {
-				s.config = append(s.config, "upgrade.autoFinalize=false")
-			}
-			restore(c)
-			c.startAndServe(0, 1)
-			c.wantAllFeatures(c.set)
-			if out, err := c.command(0, "ensemble", "finalize"); err == nil || !strings.Contains(out, "--allow-absent") {
-				c.Errorf("finalize: %v: %s; want a refusal that names the flag", err, out)
-			}
-			if out := c.run(0, "ensemble", "finalize", "--allow-absent"); !strings.Contains(out, "cluster version 8") {
-				c.Errorf("finalize --allow-absent: %s; want cluster version 8", out)
-			}
-		},
 		"recovery": func(c *securedCluster) {
 			restore(c)
 			for _, s := range c.sites { // a recovery waits for every voter
@@ -201,32 +187,5 @@ func TestAbsentMember_SecuredEnsembleHasAllFeaturesWithAQuorum(t *testing.T) {
 			t.Parallel()
 			test(secure(newCluster(t, 3)))
 		})
-	}
-}
-
-// The previous release keeps such an ensemble at the first cluster version, which drops both identities from writes.
-func TestAbsentMember_UpgradeCuresAnEnsembleOfThePreviousRelease(t *testing.T) {
-	servertest.SkipUnlessLong(t)
-	t.Parallel()
-	c, previous := secure(newCluster(t, 3)), servertest.ReleasedBinary(t, "37ed9516")
-	roll := func(binary string) {
-		for _, s := range c.sites[:2] {
-			if s.Server != nil {
-				require.NoError(t, s.Kill())
-			}
-			s.start(servers.ServerSpec{Kind: servers.Troupe, Binary: binary, WaitOnlyForPort: true})
-		}
-		c.serve(0, 1)
-	}
-	roll(previous)
-	c.put(0, "/before")
-	const announcement = "is then refused until you upgrade it"
-	c.sites[0].awaitOutput(announcement, "check")
-	roll(servertest.TroupeBinary(t))
-	c.wantAllFeatures(c.create)
-	roll(previous)
-	c.asOwners(c.set)
-	if out, err := c.command(0, "check"); err != nil || strings.Contains(out, announcement) {
-		t.Errorf("check of the cured ensemble: %v, want no announcement in:\n%s", err, out)
 	}
 }

@@ -16,10 +16,6 @@ image:
 # Additional zoo.cfg keys, such as {snapCount: 50000, "fairness.limit.10.9.0.0/16": 500}. A change causes a rolling restart.
 config: {}
 
-upgrade:
-  # With false, the cluster version is held until 'troupe ensemble finalize', and until then an upgrade can be rolled back.
-  autoFinalize: true
-
 # The tree has to fit in memory: 1 GiB is enough for about three million small znodes.
 resources:
   requests: {cpu: 250m, memory: 1Gi}

@@ -32,7 +32,6 @@ func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 		"config: {snapCount: 4000000, commitLogCount: 1.5}":                                                       {`ZOO_CFG_snapCount: "4000000"`, `"1.5"`},
 		`config: {"fairness.limit.*": 1, "fairness.limit.sasl:a b": 2}`:                                           {`"fairness.limit.*=1\nfairness.limit.sasl\\:a\\ b=2"`},
 		"{image: {repository: a.example/b, digest: 'sha256:" + digest + "'}, global: {imageRegistry: c.example}}": {"c.example/b@sha256:" + digest},
-		"upgrade: {autoFinalize: false}":                                                                          {`ZOO_CFG_upgrade_autoFinalize: "false"`},
 		"admin: {superUsersOnly: false}":                                                                          {`ZOO_CFG_admin_superUsersOnly: "false"`},
 		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER", `RequireClientSASLAuth: "true"`},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {

@@ -47,19 +47,18 @@ func TestUpgrade_FromPreviousReleaseCanBeRolledBack(t *testing.T) {
 	n.verify(3)
 	uid := n.get("statefulset/zk", "{.metadata.uid}")
 
-	n.upgrade(imageValues(*image), "upgrade.autoFinalize=false")
+	n.upgrade(imageValues(*image))
 	n.verify(3)
 	n.awaitMembers(3, 3)
 	n.contains("the StatefulSet's uid", n.get("statefulset/zk", "{.metadata.uid}"), uid)
-	n.step("roll back before finalizing")
+	n.step("roll back")
 	n.helm("rollback", "zk")
 	n.verify(3)
 
 	n.step("the new chart runs the previous image")
 	n.upgrade()
 	n.verify(3)
-	n.upgrade(imageValues(*image), "upgrade.autoFinalize=false")
+	n.upgrade(imageValues(*image))
 	n.verify(3)
-	n.exec("zk-0", "troupe", "ensemble", "finalize")
 	n.checkWrites(podNames(3)...)
 }

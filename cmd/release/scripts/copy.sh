@@ -19,7 +19,7 @@ if [ -e ../copied.sha256 ]; then
 	last=$(sed -n "s/^# copy //p" ../copied.sha256)
 	if sha256sum --status --check ../copied.sha256; then
 		id=${last:-$id} # nothing changes, so the directory that made the last copy is still up to date
-	elif ! grep -qxF "${last:-none}" copies.log && ! cmp -s "$host.sha256" ../copied.sha256; then
+	elif ! grep -qxF "${last:-none}" copies.log; then
 		refuse "$host has files from another copy of troupe-pki"
 	fi
 fi
@@ -36,7 +36,6 @@ for host in $hosts; do
 	id=$(openssl rand -hex 16)
 	echo "$id" >>copies.log # in advance, because the connection may break after the server has installed the files
 	set -- zoo.cfg jaas.conf secret secret.accept ca.pem "$host.pem" copies.log
-	[ ! -e "$host.sha256" ] || set -- "$@" "$host.sha256" # the last copy by the script of release 0.7.0, which has no id
 	ssh "root@$host" "rm -rf /etc/troupe/incoming && install -d -m 700 /etc/troupe/incoming"
 	scp "$@" "root@$host:/etc/troupe/incoming/"
 	id=$(ssh "root@$host" "host=$host id=$id; $on_server")

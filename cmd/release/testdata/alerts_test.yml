@@ -29,8 +29,6 @@ tests:
   - {series: 'certificate_expiry_seconds{job="zookeeper",instance="a1"}', values: 2500000x130}
   - {series: 'config_reload_ok{job="zookeeper",instance="a1"}', values: 1x130}
   - {series: 'credentials_differ{job="zookeeper",instance="a1"}', values: 0x130}
-  - {series: 'cluster_version_max{job="zookeeper",instance="a1"}', values: 7x130}
-  - {series: 'evaluation_version{job="zookeeper",instance="a1"}', values: 7x130}
   - {series: 'digest_mismatches_count{job="zookeeper",instance="a1"}', values: 0x130}
   - {series: 'up{job="zookeeper-backup",instance="a1"}', values: 1x130}
   - {series: 'troupe_backup_last_success_timestamp_seconds{job="zookeeper-backup",instance="a1"}', values: 0+60x130}

@@ -28,7 +28,7 @@ const (
 )
 
 // pageFactors rank pages lower that mention most features but explain none.
-var pageFactors = map[string]float64{"changelog": 0.4, "upgrade-notes": 0.4, "performance": 0.5, "codes": 0.8, ErrorsPage: 0.6}
+var pageFactors = map[string]float64{"changelog": 0.4, "performance": 0.5, "codes": 0.8, ErrorsPage: 0.6}
 
 // Search ranks the sections of the operator's manual for a query, best first. It also returns the query words that
 // occur nowhere in the manual; the hits then match only the other words.

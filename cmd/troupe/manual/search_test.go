@@ -11,7 +11,7 @@ func TestSearch_RanksTheRightSectionInTheTopThree(t *testing.T) {
 		"troubleshooting":        "Troubleshooting",
 		"mTLS":                   "Client certificates (mTLS)",
 		"rolling restart":        "Rolling restart",
-		"rollback":               "Roll back before finalization",
+		"rollback":               "Roll back",
 		"disaster recovery":      "Disaster recovery",
 		"split brain":            "Split brain",
 		"sizing":                 "Sizing",

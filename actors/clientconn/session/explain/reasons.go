@@ -67,7 +67,7 @@ func reasonOf(q wire.Request, code wire.ErrorCode) string {
 		}
 	case *wire.Multi:
 		if isMalformed {
-			return "the request has a read, a null path, an invalid create mode, or an operation that needs a finalized upgrade"
+			return "the request has a read, a null path, or an invalid create mode"
 		}
 	case *wire.AddWatch, *wire.Watches:
 		if isMalformed {

@@ -25,7 +25,7 @@ const (
 	invalidPath   Reason = "the path is not valid"
 	reservedPath  Reason = "the path is reserved for ClickHouse Keeper's virtual znodes"
 	builtInZnode  Reason = "the znode is built in, and cannot be deleted"
-	needsFinalize Reason = "the ensemble's upgrade is not finalized yet, and earlier releases do not support this"
+	needsFinalize Reason = "the rules under which the request was logged lack this feature"
 )
 
 // fail records why the current operation fails, and returns the code.

@@ -95,7 +95,7 @@ func (e *evaluation) removeShadowed(path string, children int) bool {
 
 // keeperOp evaluates one of ClickHouse Keeper's additional operations.
 func (e *evaluation) keeperOp(req wire.Request) wire.ErrorCode {
-	if e.rec.ClusterVersion < schema.ClusterVersionKeeperOps { // older releases cannot decode Keeper's operations
+	if e.rec.ClusterVersion < schema.ClusterVersionKeeperOps {
 		return e.fail(wire.Unimplemented, needsFinalize)
 	}
 	switch q := req.(type) {

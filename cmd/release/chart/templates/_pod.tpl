@@ -117,8 +117,7 @@ secret: {secretName: {{ include "troupe.loginsSecret" . }}, defaultMode: 0440, i
 {{- end }}
 
 {{/*
-The entry point runs a command of the form "bash -c SCRIPT troupe-chart-NAME" itself, so the -static image needs no shell. SCRIPT does
-the same in the images of releases before 0.7.0.
+The entry point runs the task in a command of the form "bash -c '' troupe-chart-NAME" itself, so the -static image needs no shell.
 */}}
 {{- define "troupe.binary" -}}
 image: {{ include "troupe.image" . }}
@@ -200,19 +199,7 @@ loads the tree.
 name: backup
 {{ include "troupe.program" . }}
 {{- include "troupe.s3Keys" . }}
-command:
-- /docker-entrypoint.sh
-- bash
-- -c
-- |
-  until [[ -f /conf/zoo.cfg ]]; do sleep 1; done
-  while command -v restore.sh >/dev/null; do troupe backup /conf/zoo.cfg "$@"; sleep 10; done
-  # The image of an earlier release has no --every.
-  while true; do
-    until troupe backup /conf/zoo.cfg "$1" --keep {{ .Values.backup.keep }}; do sleep 1m; done
-    sleep {{ .Values.backup.every }}
-  done
-- troupe-chart-backup
+command: [/docker-entrypoint.sh, bash, -c, '', troupe-chart-backup]
 args:
 - {{ printf "--to=%s" (.Values.backup.to | default "/backups/zk") | quote }}
 - --every={{ .Values.backup.every }}
@@ -234,7 +221,7 @@ volumeMounts:
 name: restore
 {{ include "troupe.program" . }}
 {{- include "troupe.s3Keys" . }}
-command: [/docker-entrypoint.sh, bash, -c, '[[ ! -f /data/staged/plan.json && ! -f /backups/staged/plan.json ]] || exec restore.sh apply', troupe-chart-restore]
+command: [/docker-entrypoint.sh, bash, -c, '', troupe-chart-restore]
 resources: {{- toYaml .Values.resources | nindent 2 }}
 volumeMounts:
 {{ include "troupe.mounts" . }}

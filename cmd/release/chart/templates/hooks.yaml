@@ -78,8 +78,7 @@ spec:
       containers:
       - name: hook
         {{- include "troupe.binary" $ | nindent 8 }}
-        # The image of an earlier release has no hook, and must not block a rollback.
-        command: [/docker-entrypoint.sh, bash, -c, 'command -v helm-hook.sh >/dev/null || exit 0; exec helm-hook.sh "$@"', troupe-chart-hook, {{ . }}]
+        command: [/docker-entrypoint.sh, bash, -c, '', troupe-chart-hook, {{ . }}]
         args: [{{ dict "name" $name "replicas" $replicas "replicasValue" (int $.Values.replicas) "claims" $claims "fixedClaims" (not $changeVolumes) | toJson | quote }}]
         resources: {{ include "troupe.jobResources" $ }}
         terminationMessagePolicy: FallbackToLogsOnError

@@ -63,7 +63,7 @@ func settingsOf(pid int) (s settings, known bool) {
 	return s, known
 }
 
-// AnnouncesSettings reports whether InUse learns the settings of a process. Releases before 0.6.0 announce none.
+// AnnouncesSettings reports whether InUse learns the settings of a process.
 func AnnouncesSettings(pid int) bool {
 	_, known := settingsOf(pid)
 	return known

@@ -26,7 +26,7 @@ func SetUnavailableReason(dataDir, why string) error {
 	return nil
 }
 
-// codePrefix starts the last line of the status file, which has the reason's code. Release a337e7b8 writes no such line.
+// codePrefix starts the last line of the status file, which has the reason's code.
 const codePrefix = "\ncode: "
 
 // SetStatus records why the server of dataDir is unavailable, or its warnings; the zero Reason means that all is well.

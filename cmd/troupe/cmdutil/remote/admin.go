@@ -185,7 +185,7 @@ func (a *AdminClient) relayFailed(r *http.Response) bool {
 func (a *AdminClient) Health(ctx context.Context) (r health.Report, err error) {
 	status, body, err := a.GetUnauthenticated(ctx, "/health")
 	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
-		err = fmt.Errorf("the admin server answered /health with HTTP status %d and no health report: it may be running an earlier release", status)
+		err = fmt.Errorf("the admin server answered /health with HTTP status %d and no health report: it may not be a Troupe server", status)
 	}
 	return r, err
 }
@@ -209,12 +209,8 @@ func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, e
 
 // StatusError reads a response whose status is not 200, and returns the server's reason with the matching error code.
 func (a *AdminClient) StatusError(r *http.Response) error {
-	reason := ReadReason(r)
-	why := cmp.Or(reason, r.Status)
-	switch {
-	case a.relayFailed(r) && reason == "":
-		return output.Errorf(output.Unreachable, "the server cannot relay requests to other members, because it runs an earlier release")
-	case a.relayFailed(r):
+	why := cmp.Or(ReadReason(r), r.Status)
+	if a.relayFailed(r) {
 		return output.Errorf(output.Unreachable, "%s", why)
 	}
 	switch r.StatusCode {
@@ -239,7 +235,7 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 	}
 	switch why := errorField(body); { // as in ZooKeeper, these errors have status 200
 	case probe.RefusalOf(why) == probe.UnknownCommand:
-		return output.Errorf(output.PreconditionFailed, "%s: the server runs an earlier release, which lacks this command; upgrade the server", why)
+		return output.Errorf(output.PreconditionFailed, "%s: the server is not a Troupe server of this release, and lacks this command", why)
 	case probe.RefusalOf(why) == probe.NotServing:
 		return output.Errorf(output.Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
 	case why != "":

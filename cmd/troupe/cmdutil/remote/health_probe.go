@@ -18,7 +18,7 @@ import (
 
 // ErrHealthUnsupported means that a server answers, but not with the ensemble's health.
 var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: " +
-	"the server runs an earlier release, hlth is not in its 4lw.commands.whitelist, or it is at maxClientCnxns or maxCnxns")
+	"hlth is not in the server's 4lw.commands.whitelist, or it is at maxClientCnxns or maxCnxns")
 
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.

@@ -27,7 +27,7 @@ type MemberAdmin struct {
 }
 
 // MemberAdmins returns the admin API of every member of the target's ensemble. The target relays requests to the others over
-// the quorum port. If it cannot, because it is down or either server runs an earlier release, the member's own admin
+// the quorum port. If it cannot, because it is down, the member's own admin
 // port is used. The caller closes the clients.
 func (t *Target) MemberAdmins(ctx context.Context) ([]MemberAdmin, error) {
 	self, r, err := t.Health(ctx)

@@ -201,21 +201,9 @@ func (t *Target) Dirs() (*config.Config, error) {
 	return t.File.LoadInUse()
 }
 
-// MayBeFullPath reports whether a path begins with the chroot. Scripts of earlier releases give full paths, so a command
-// takes such a path as it is, unless Path names a znode too.
-func (t *Target) MayBeFullPath(path string) bool {
-	return t.Chroot != "" && (path == t.Chroot || strings.HasPrefix(path, t.Chroot+"/"))
-}
-
-// NotePath tells a user with a chroot which znode a path was taken for. what is the command's answer, as in "the history".
-func (t *Target) NotePath(what, given, used string) {
-	switch {
-	case t.Chroot == "":
-	case used == given:
-		output.Notef(t.errs, "the path already begins with the chroot %s, so this is %s of %s, and not of %s", t.Chroot, what, used, t.Path(given))
-	case t.MayBeFullPath(given):
-		output.Notef(t.errs, "with the chroot %s, this is %s of %s; for %s, leave the chroot out of the path", t.Chroot, what, used, given)
-	default:
-		output.Notef(t.errs, "with the chroot %s, this is %s of %s", t.Chroot, what, used)
+// NotePath tells a user with a chroot which znode a path stands for. what is the command's answer, as in "the history".
+func (t *Target) NotePath(what, path string) {
+	if t.Chroot != "" {
+		output.Notef(t.errs, "with the chroot %s, this is %s of %s", t.Chroot, what, path)
 	}
 }

@@ -7,13 +7,8 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
-	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// Ipv6ACL is an ACL with an IPv6 entry, which the old release refuses. Upgrade tests use it to see whether the new
-// cluster version is active.
-var Ipv6ACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}, wire.OpenACL...)
 
 // StartLoad starts clients that write continuously. Their sessions last until the end of the test.
 func StartLoad(t *testing.T, o clients.Options) *clients.Load {
@@ -33,16 +28,6 @@ func StopLoad(t *testing.T, l *clients.Load) {
 	if err := l.Stop(); err != nil {
 		t.Error(err)
 	}
-}
-
-// NewACLCreates returns the number of a writer's acknowledged creates with ipv6ACL.
-func NewACLCreates(w *clients.Writer) (n int) {
-	for _, e := range w.RequestLog() {
-		if e.Acknowledged() && w.UsesRejectableACL(e) {
-			n++
-		}
-	}
-	return n
 }
 
 // HasWrites checks that a server's tree is consistent with the requests and replies that the load clients have

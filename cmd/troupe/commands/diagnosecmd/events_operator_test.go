@@ -13,9 +13,6 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
-	"troupe/actors/telemetry/version"
-	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/commands/cmdtest"
 )
 
@@ -82,41 +79,5 @@ func TestEvents_TellWhoDidWhatExceptToAnonymousCallers(t *testing.T) {
 	await("backup_restored", func(e events.Event) bool { return e.OSUser == osUser && strings.Contains(e.Detail, "discarded") })
 	if got := cmdtest.CommandJSON[adminapi.Events](t, 0, "events", cfg, "--kind", "upgrade").Events; len(got) > 0 {
 		t.Errorf("upgrade events of a new server = %+v, want none", got)
-	}
-}
-
-func TestCheck_PrintsUpgradeNotesOnlyForDataOfAnEarlierRelease(t *testing.T) {
-	servertest.SkipUnlessLong(t)
-	t.Parallel()
-	s := cmdtest.Foreground(t, cmdtest.AdminPort(t), "admin.serverAddress=127.0.0.1", "admin.snapshot.enabled=false")
-	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "create", "/a")
-	if err := s.Stop(wait.WithTimeout(t, cmdtest.Timeout)); err != nil {
-		t.Fatal(err)
-	}
-	wantNotes := func(want bool) {
-		t.Helper()
-		_, out, errs := cmdtest.Run(t, "check", cmdtest.ConfigOf(s))
-		for _, note := range []string{"also disables", "of the memory limit"} {
-			if strings.Contains(out+errs, note) != want {
-				t.Errorf("check printed %s%s; want the note %q: %t", out, errs, note, want)
-			}
-		}
-	}
-	wantNotes(false)
-	cfg, _, err := target.LoadAsAnyUser(t.Context(), cmdtest.ConfigOf(s))
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(cfg.DataDir, "troupe_server.events")
-	history, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for release, want := range map[string]bool{"0.3.0": true, "0.8.0": true, "0.9.0": false, "0.11.0": false, "1.0.0": false} {
-		if err := os.WriteFile(file, []byte(strings.ReplaceAll(string(history), version.Number, release)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		t.Log("data of", release)
-		wantNotes(want)
 	}
 }

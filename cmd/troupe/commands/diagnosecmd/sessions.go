@@ -166,7 +166,6 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 		}
 	}
 	if wanted := filter.Get("session"); wanted != "" {
-		r.Sessions = slices.DeleteFunc(r.Sessions, func(s sessionRow) bool { return s.Session != wanted }) // earlier releases ignore this filter
 		if len(r.Sessions) == 0 && filter.Get("client") == "" {
 			last, lastServer := lastConnection(cmd.Context(), members, wanted)
 			row, note := unconnectedOwner(wanted, storedSession(members, answers), last, lastServer, servers)

@@ -15,7 +15,6 @@ import (
 	"troupe/actors/admission"
 	"troupe/actors/telemetry/expiries"
 	"troupe/cmd/troupe/cmdutil/output"
-	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/wire"
 )
@@ -30,16 +29,7 @@ func ownerOfZnode(cmd *cobra.Command, t *target.Target, given string) (wire.Sess
 	}
 	defer admin.Close()
 	path := t.Path(given)
-	if t.MayBeFullPath(given) {
-		isMissing, err := isZnodeMissing(ctx, admin, path)
-		if err != nil {
-			return 0, err
-		}
-		if isMissing {
-			path = given
-		}
-	}
-	t.NotePath("the owner", given, path)
+	t.NotePath("the owner", path)
 	var z adminapi.Znode
 	if err := admin.Command(ctx, http.MethodGet, znodeCommand(path), &z); err != nil {
 		return 0, err
@@ -52,16 +42,7 @@ func ownerOfZnode(cmd *cobra.Command, t *target.Target, given string) (wire.Sess
 
 func znodeCommand(path string) string { return "znode?limit=1&path=" + url.QueryEscape(path) }
 
-func isZnodeMissing(ctx context.Context, admin *remote.AdminClient, path string) (bool, error) {
-	r, err := admin.Send(ctx, http.MethodGet, admin.CommandPath(znodeCommand(path)))
-	if err != nil {
-		return false, err
-	}
-	defer r.Body.Close()
-	return r.StatusCode == http.StatusNotFound, nil
-}
-
-// storedSession returns what the trees have about the selected session, or nil. Earlier releases do not report it.
+// storedSession returns what the trees have about the selected session, or nil.
 func storedSession(members []target.MemberAdmin, answers []adminapi.Sessions) (stored *adminapi.StoredSession) {
 	for i, a := range answers {
 		if a.Stored != nil && (stored == nil || members[i].IsTarget) { // the selected server has named the owner, so it is not behind

@@ -53,14 +53,14 @@ func TestOwnerOf_ShowsTheSessionOfAKilledClient(t *testing.T) {
 	}
 }
 
-func TestOwnerOf_ShowsNoZeroForWhatAnEarlierReleaseDoesNotReport(t *testing.T) {
+func TestOwnerOf_ShowsNoZeroForWhatNoServerReports(t *testing.T) {
 	row, note := unconnectedOwner("0x1", nil, nil, 0, []adminapi.MemberResult{{ID: 1}, {ID: 2, Error: errors.ErrUnsupported.Error()}})
 	if row.cell("ephemerals", 0) != "-" || row.cell("timeout_ms", 0) != "-" || !strings.Contains(note, "may be connected to a server that does not answer") {
 		t.Errorf("got %+v and %q; want unknown ephemerals and timeout, and a doubt about the connection", row, note)
 	}
 }
 
-func TestChroot_TakesBothSpellingsOfAPath(t *testing.T) {
+func TestChroot_AppliesToEveryPath(t *testing.T) {
 	t.Parallel()
 	s := cmdtest.StartWithAdminPort(t)
 	outer, inner := cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr)), cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
@@ -74,7 +74,7 @@ func TestChroot_TakesBothSpellingsOfAPath(t *testing.T) {
 	env := []string{"TROUPE_SERVER=" + s.Addr + "/app", "TROUPE_CONFIG=" + cmdtest.ConfigOf(s)}
 	for _, c := range []struct{ given, used, owner string }{
 		{given: "/lock", used: "/app/lock", owner: outer.SessionID().String()},
-		{given: "/app/lock", used: "/app/lock", owner: outer.SessionID().String()},
+		{given: "/app/lock", used: "/app/app/lock"},
 		{given: "/app/both", used: "/app/app/both", owner: inner.SessionID().String()},
 		{given: "/app/free", used: "/app/app/free"},
 		{given: "/apple", used: "/app/apple"},

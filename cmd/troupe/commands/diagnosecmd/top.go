@@ -135,9 +135,6 @@ func (t *topCommand) render(r topResult, width int) []byte {
 				fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals),
 				binarySize(float64(u.Memory)), formatErrorRate(u.Errors), clientNotes(u)})
 	}
-	if width == 0 && t.sort != "errors" {
-		moveErrorsToNotes(clients)
-	}
 	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "ERRORS/S", "WAITING", "REQ/S", "NOTES"},
 		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
 	clients.FitToWidth(width, dispensable).Write(&b)
@@ -176,18 +173,6 @@ var sortColumns = map[string][]string{"requests": {"REQ/S"}, "bytes": {"IN/S", "
 	"memory": {"MEMORY"}, "errors": {"ERRORS/S"}}
 
 func formatRounded(n float64) string { return fmt.Sprintf("%.0f", n) }
-
-// moveErrorsToNotes removes the column ERRORS/S, since scripts expect NOTES right after MEMORY.
-func moveErrorsToNotes(clients output.Table) {
-	column := slices.Index(clients[0], "ERRORS/S")
-	for i, row := range clients {
-		rate, notes := row[column], row[column+1]
-		if i > 0 && rate != "0" {
-			notes = strings.TrimPrefix(notes+", errors: "+rate+"/s", ", ")
-		}
-		clients[i] = append(row[:column], notes)
-	}
-}
 
 // formatErrorRate does not round a failure every few seconds to none.
 func formatErrorRate(n float64) string {

@@ -31,22 +31,12 @@ func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
 	}
 }
 
-func TestTop_PipedOutputKeepsItsColumns(t *testing.T) {
-	r := topResult{Top: adminapi.Top{Clients: []admission.ClientUsage{{Client: "a", Weight: 4, Errors: 8}, {Client: "b", Weight: 1}}}}
-	for _, c := range []struct {
-		sort  string
-		width int
-		want  []string
-	}{
-		{sort: "cost", want: []string{"MEMORY NOTES", "B weight 4, errors: 8/s b", "B PATH"}},
-		{sort: "cost", width: 200, want: []string{"MEMORY ERRORS/S NOTES", "B 8 weight 4 b"}},
-		{sort: "errors", want: []string{"MEMORY ERRORS/S NOTES", "B 8 weight 4 b"}},
-	} {
-		view := string((&topCommand{sort: c.sort}).render(r, c.width))
-		for _, want := range c.want {
-			if !strings.Contains(strings.Join(strings.Fields(view), " "), want) {
-				t.Errorf("sorted by %s at %d columns, %q is missing:\n%s", c.sort, c.width, want, view)
-			}
+func TestTop_PipedOutputHasEveryColumn(t *testing.T) {
+	r := topResult{Top: adminapi.Top{Clients: []admission.ClientUsage{{Client: "a", Weight: 4, Errors: 8}}}}
+	view := string((&topCommand{sort: "cost"}).render(r, 0))
+	for _, want := range []string{"MEMORY ERRORS/S NOTES", "B 8 weight 4"} {
+		if !strings.Contains(strings.Join(strings.Fields(view), " "), want) {
+			t.Errorf("%q is missing:\n%s", want, view)
 		}
 	}
 }

@@ -20,8 +20,6 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/telemetry/requesttrace"
-	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -91,31 +89,6 @@ func TestTrace_GoesOnWhenTheSelectedLeaderIsKilled(t *testing.T) {
 	trace.await(fmt.Sprintf("(?s)lines of server %d are missing.*tracing server %[1]d from now on", leader+1))
 	hearsAll("/after")
 	trace.interrupt()
-}
-
-func TestTrace_NamesAMemberOfAnEarlierRelease(t *testing.T) {
-	servertest.SkipUnlessLong(t)
-	t.Parallel()
-	members, err := servers.LoopbackMembers(3)
-	require.NoError(t, err)
-	earlier := servertest.ReleasedBinary(t, "71cd47cb") // it relays requests, but cannot trace
-	e, err := servers.NewEnsemble(servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3, Binary: cmdtest.Binary(t),
-		Config: []string{cmdtest.LongPeerTimeout}}, servers.EnsembleLayout{Members: members, AdjustSpec: func(i int, spec *servers.ServerSpec) {
-		if i == 2 {
-			spec.Binary = earlier
-		}
-	}})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, e.Kill()) })
-	require.NoError(t, e.Start(wait.WithTimeout(t, cmdtest.Timeout)))
-	cmdtest.Ready(t, e.Servers...)
-	for _, selected := range []*servers.Server{e.Servers[0], e.Servers[2]} {
-		trace := startTrace(t, cmdtest.ConfigOf(selected))
-		trace.await("cannot hear server 3: .*earlier release")
-		readMissing(t, cmdtest.ReconnectWithZxid(t, []string{e.Addr(1)}, 0), "/a")
-		trace.await("getData +/a +NoNode")
-		trace.interrupt()
-	}
 }
 
 func TestTrace_OnOneServer(t *testing.T) {

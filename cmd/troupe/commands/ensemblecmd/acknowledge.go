@@ -72,7 +72,7 @@ func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, closed
 	isAcknowledgedCopy := func(c adminapi.KeptCopy) bool { return slices.Contains(closed.Copies, c) }
 	for _, m := range report.Members {
 		for m.State == health.Serving && m.ID != report.ReportedBy {
-			// A member that does not answer may run an earlier release, or refuse relayed requests. It needs no help to learn.
+			// A member that does not answer may refuse relayed requests. It needs no help to learn.
 			var open adminapi.LostWrites
 			err := admin.Member(m.ID).Command(ctx, http.MethodGet, "lost_writes", &open)
 			stillReports := slices.ContainsFunc(open.Reports, isAcknowledged) || slices.ContainsFunc(open.Copies, isAcknowledgedCopy)

@@ -15,7 +15,6 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/wire/schema"
 )
 
 func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
@@ -32,11 +31,6 @@ func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.Wait(fmt.Sprintf(`^server\.[^%d]  127\.0\.0\.1:\d+  leader$`, leader))
-	survivor := filepath.Join(e.Dir, fmt.Sprintf("server.%d", leader%3+1), "zoo.cfg")
-	wait.Until(t, "the ensemble has kept the latest cluster version", func() bool {
-		_, out, _ := cmdtest.Run(t, "ensemble", "health", survivor)
-		return strings.Contains(out, fmt.Sprintf("cluster version: %d\n", schema.MaxClusterVersion))
-	})
 	killed := filepath.Join(e.Dir, fmt.Sprintf("server.%d", leader))
 	cmdtest.KillAtEnd(t, filepath.Join(killed, "data"))                          // the restarted server is not a child of 'troupe ensemble', so the test must kill it
 	cmdtest.Expect(t, 0, "STARTED\n", "start", filepath.Join(killed, "zoo.cfg")) // restart the killed server with the command that 'troupe ensemble' suggests

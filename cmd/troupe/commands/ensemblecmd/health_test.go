@@ -113,7 +113,7 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 		{1, output.InvalidConfig, []string{"ensemble", "members", t.TempDir()}},
 		{1, output.InvalidConfig, []string{"backup", missing, "--to", t.TempDir()}},
 		{1, output.InvalidConfig, []string{"cli", "--client-configuration", missing}},
-		{1, output.NotRunning, []string{"ensemble", "finalize", cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPort=0")}},
+		{1, output.NotRunning, []string{"ensemble", "transfer-leadership", cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPort=0")}},
 		{1, output.Unreachable, []string{"ensemble", "members", "--server", cmdtest.ClosingPort(t, ""), "--wait", "100ms"}},
 	} {
 		if got := cmdtest.CommandJSON[output.Result](t, c.status, c.args...); got.OK || got.ErrorCode != c.code || got.Error == "" {

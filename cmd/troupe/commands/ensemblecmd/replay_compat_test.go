@@ -13,7 +13,6 @@ import (
 
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -23,7 +22,7 @@ import (
 func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	old := servertest.ReleasedSource(t, cmdtest.Released)
+	old := servertest.ReleasedSource(t, firstRelease)
 	source, err := os.ReadFile(filepath.Join("testdata", "apply", "main.go"))
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +79,7 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 			// codes may differ, but neither version may change the tree.
 			malformed := bytes.Equal(now, fmt.Appendf(nil, "%s %d false", digest, wire.MarshallingError))
 			if !bytes.Equal(then, now) && !malformed {
-				t.Fatalf("seed %d, record %d: the result of %v %q is %s (digest, error, bug), but %s in commit %s", seed, i, r.Op, r.Body, now, then, cmdtest.Released)
+				t.Fatalf("seed %d, record %d: the result of %v %q is %s (digest, error, bug), but %s in commit %s", seed, i, r.Op, r.Body, now, then, firstRelease)
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package ensemblecmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,14 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/persistence"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // upgrade is an ensemble under load whose servers start on the released binary and are upgraded to the current one.
@@ -28,11 +26,20 @@ type upgrade struct {
 	load     *clients.Load
 }
 
-func startReleased(t *testing.T, voters, observers int) *upgrade {
+const firstRelease = "838eb4d"
+
+// olderReleases has the commits of all releases before the previous one, from 0.1.0 on.
+var olderReleases = []string{firstRelease, "2588b20", "a337e7b8", "bbcf546b", "9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3",
+	"e2cc94fe", "71cd47cb", "97078df3", "b3857ac8", "37ed9516"}
+
+func startReleased(t *testing.T, release string, spec servers.EnsembleSpec) *upgrade {
 	t.Helper()
-	u := &upgrade{T: t, old: cmdtest.ReleasedBinary(t), new: cmdtest.Binary(t)}
-	u.Ensemble = cmdtest.StartEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: voters, Observers: observers, Config: []string{"snapCount=500"}})
-	u.load = cmdtest.StartLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 4, RejectableACL: cmdtest.Ipv6ACL})
+	u := &upgrade{T: t, old: servertest.ReleasedBinary(t, release), new: cmdtest.Binary(t)}
+	spec.Binary = u.old
+	spec.Servers = 3
+	spec.Config = append(spec.Config, "snapCount=500", "admin.enableServer=false")
+	u.Ensemble = cmdtest.StartEnsemble(t, spec)
+	u.load = cmdtest.StartLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
 	u.awaitProgress()
 	return u
 }
@@ -83,9 +90,6 @@ func (u *upgrade) empty(server int) {
 		u.Fatal(err)
 	}
 }
-
-// finalizedLog is what every server logs when the new cluster version becomes active.
-const finalizedLog = "the cluster version is raised"
 
 // has reports whether a server's log has a text.
 func (u *upgrade) has(server int, text string) bool {
@@ -141,160 +145,88 @@ func (u *upgrade) equal() {
 	}
 }
 
-// checkVersions checks the cluster versions in a stopped server's WAL. Records up to the given zxid must have the old
-// release's version, and the last record the current one.
-func (u *upgrade) checkVersions(server int, before wire.Zxid) {
+// rollAll performs a rolling restart with the given binary, as the manual describes.
+func (u *upgrade) rollAll(program string) {
 	u.Helper()
-	dirs, err := persistence.LocateActiveDirs(filepath.Join(u.Servers[server].Dir, "data"), "", persistence.Options{})
-	if err != nil {
-		u.Fatal(err)
-	}
-	log, _, err := persistence.OpenLog(dirs.Log, persistence.Options{})
-	if err != nil {
-		u.Fatal(err)
-	}
-	defer log.Close()
-	last, early := uint8(0), 0
-	err = log.Scan(0, func(e schema.Entry) error {
-		r, err := schema.UnpackRecord(e.Data)
-		if err != nil {
-			return err
-		}
-		if r.ClusterVersion < last || e.Zxid <= before && r.ClusterVersion != schema.ClusterVersionFirst {
-			return fmt.Errorf("record %v of version %d comes after one of %d, with the released program in use up to %v",
-				e.Zxid, r.ClusterVersion, last, before)
-		}
-		last = r.ClusterVersion
-		if last == schema.ClusterVersionFirst {
-			early++
-		}
-		return nil
-	})
-	if err != nil || last != schema.MaxClusterVersion || early == 0 && log.TrimmedZxid() == 0 {
-		u.Errorf("server.%d: %d records of the old cluster version, and the last has version %d (error %v); "+
-			"want some old ones, and the last of the new version", server+1, early, last, err)
+	for i, s := range u.Servers {
+		cmdtest.Expect(u.T, 0, fmt.Sprintf("it is safe to stop server %d", i+1), "ensemble", "health", "--server", u.Addrs(), "--can-stop",
+			fmt.Sprint(i+1), "--wait", cmdtest.Timeout.String())
+		u.run(i, program, stopped)
+		cmdtest.Ready(u.T, s)
 	}
 }
 
-// A rolling upgrade under load loses no write and no session. The new cluster version becomes active only after the
-// last server is upgraded. With TROUPE_LONG=1, one server is also rolled back in between, and a second ensemble has an
-// observer.
-func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
-	servertest.SkipUnlessLong(t) // building an earlier release takes minutes
-	t.Parallel()
-	for _, observers := range []int{0, 1} {
-		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
-			t.Parallel()
-			u := startReleased(t, 3, observers)
-			first, err := u.Leader(wait.WithTimeout(t, cmdtest.Timeout))
-			if err != nil {
-				t.Fatal(err)
-			}
-			n := 3 + observers
-			u.run(first, u.new, killed) // so that a server with the released binary leads
-			u.run((first+1)%n, u.new, stopped)
-			// Roll back and forward with an empty disk, so that snapshots are sent between the releases in both directions.
-			u.run(first, u.old, emptied)
-			u.run(first, u.new, emptied)
-			for i := 2; i < n-1; i++ {
-				u.run((first+i)%n, u.new, killed)
-			}
-			for i := range u.Servers {
-				if m := u.monitor(i); strings.Contains(m, "zk_evaluation_version") && !strings.Contains(m, "zk_evaluation_version\t1\n") ||
-					u.has(i, finalizedLog) {
-					t.Errorf("server.%d has finalized the upgrade before the last server was upgraded: %s", i+1, m)
-				}
-			}
-			for _, w := range u.load.Writers {
-				if n := cmdtest.NewACLCreates(w); n > 0 {
-					t.Errorf("%s: %d creates that need the new cluster version succeeded before finalization, want 0", w.Root, n)
-				}
-			}
-			last := (first + n - 1) % n
-			before, _ := u.applied(last)
-			u.run(last, u.new, killed)
-			for i := range u.Servers {
-				for ctx := wait.WithTimeout(t, cmdtest.Timeout); !u.has(i, finalizedLog) ||
-					!strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
-					if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
-						t.Fatalf("server.%d has not activated the new cluster version", i+1)
-					}
-				}
-			}
-			u.awaitProgress()
-			for _, w := range u.load.Writers {
-				if cmdtest.NewACLCreates(w) == 0 {
-					t.Errorf("%s: no create that needs the new cluster version succeeded, want some", w.Root)
-				}
-			}
-			u.refusesReleased(last)
-			cmdtest.StopLoad(t, u.load)
-			u.equal()
-			for i := range u.Servers {
-				cmdtest.HasWrites(t, u.Servers[i].Addr, u.load.RequestLogs())
-			}
-			if err := errors.Join(u.Kill(), u.Restart(wait.WithTimeout(t, cmdtest.Timeout))); err != nil {
-				t.Fatal(err)
-			}
-			if m := u.monitor(first); !strings.Contains(m, fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)) {
-				t.Errorf("mntr after a restart of all servers:\n%s\nwant the new cluster version", m)
-			}
-			if err := u.Stop(wait.WithTimeout(t, cmdtest.Timeout)); err != nil {
-				t.Fatal(err)
-			}
-			u.checkVersions(first, before)
-		})
-	}
-}
-
-// refusesReleased checks that a server cannot be downgraded after finalization: the released binary does not start on
-// the server's data, and with an empty disk the other servers refuse it.
-func (u *upgrade) refusesReleased(server int) {
+// finish ends the load, and checks that every server has all acknowledged writes.
+func (u *upgrade) finish() {
 	u.Helper()
-	s := u.Servers[server]
-	if err := s.Stop(wait.WithTimeout(u.T, cmdtest.Timeout)); err != nil {
-		u.Fatal(err)
+	cmdtest.StopLoad(u.T, u.load)
+	u.equal()
+	for _, s := range u.Servers {
+		cmdtest.HasWrites(u.T, s.Addr, u.load.RequestLogs())
 	}
-	s.SetBinary(u.old)
-	if err := s.Restart(wait.WithTimeout(u.T, cmdtest.Timeout)); err == nil || !strings.Contains(err.Error(), "newer") {
-		u.Fatalf("starting the old release on finalized data = %v, want an error about a newer version", err)
-	}
-	u.empty(server)
-	ctx, cancel := context.WithCancel(wait.WithTimeout(u.T, cmdtest.Timeout))
-	ended := make(chan error, 1)
-	go func() { ended <- s.Restart(ctx) }()
-	why := fmt.Sprintf("server %d runs an earlier release of Troupe", server+1)
-	for !u.has(server, why) && ctx.Err() == nil {
-		_ = servers.Sleep(ctx, 10*time.Millisecond) // ignore the error: the loop checks the context
-	}
-	cancel()
-	if err := <-ended; err == nil || !u.has(server, why) {
-		u.Errorf("the old release with an empty disk exited with %v, want the other servers to refuse it", err)
-	}
-	s.SetBinary(u.new)
-	if err := s.Restart(wait.WithTimeout(u.T, cmdtest.Timeout)); err != nil {
-		u.Fatal(err)
-	}
-	u.awaitProgress()
 }
 
-// A standalone server finalizes the upgrade with its first write. Until then it can be rolled back.
-func TestUpgrade_StandaloneFinalizesAtFirstWrite(t *testing.T) {
+// The previous release writes these data at cluster version 7.
+func TestUpgrade_RollsBackAndUpgradesAgainUnderLoad(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	old := cmdtest.ReleasedBinary(t)
-	s := cmdtest.StartServer(t, servers.ServerSpec{Binary: old})
-	l := cmdtest.StartLoad(t, clients.Options{Servers: []string{s.Addr}, Writers: 1})
-	cmdtest.StopLoad(t, l)
-	for _, program := range []string{cmdtest.Binary(t), old, cmdtest.Binary(t)} {
-		s.SetBinary(program)
-		if err := s.Restart(wait.WithTimeout(t, cmdtest.Timeout)); err != nil {
-			t.Fatal(err)
-		}
+	u := startReleased(t, servertest.PreviousRelease, servers.EnsembleSpec{Config: []string{"upgrade.autoFinalize=false"}})
+	if m := u.monitor(0); !strings.Contains(m, "zk_evaluation_version\t7\n") {
+		t.Fatalf("the previous release does not hold the cluster version:\n%s", m)
 	}
-	cmdtest.HasWrites(t, s.Addr, l.RequestLogs()) // begins a session, which is a write
-	s.SetBinary(old)
-	if err := s.Restart(wait.WithTimeout(t, cmdtest.Timeout)); err == nil || !strings.Contains(err.Error(), "newer") {
-		t.Errorf("starting the old release on finalized data = %v, want an error about a newer version", err)
+	for _, program := range []string{u.new, u.old, u.new} {
+		u.rollAll(program)
+	}
+	cmdtest.Expect(t, 0, "healthy", "ensemble", "health", cmdtest.ConfigOf(u.Servers[0]), "--wait", cmdtest.Timeout.String())
+	u.finish()
+}
+
+func TestUpgrade_SurvivesCrashesAndEmptyDisks(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	u := startReleased(t, servertest.PreviousRelease, servers.EnsembleSpec{Observers: 1})
+	leader, err := u.Leader(wait.WithTimeout(t, cmdtest.Timeout))
+	require.NoError(t, err)
+	first, second := (leader+1)%3, (leader+2)%3
+	u.run(first, u.new, emptied) // it copies the data of the previous release
+	u.run(second, u.new, killed)
+	u.run(leader, u.old, killed)
+	u.run(3, u.old, emptied) // and the other way round, unless that server has been elected again
+	u.run(leader, u.new, killed)
+	u.run(3, u.new, stopped)
+	u.finish()
+}
+
+// The test follows the remedy in the refusal: it stops all servers, and then upgrades them.
+func TestUpgrade_RefusesAnOlderServerAndOpensItsData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	for _, release := range olderReleases {
+		t.Run(release, func(t *testing.T) {
+			u := startReleased(t, release, servers.EnsembleSpec{})
+			cmdtest.StopLoad(t, u.load)
+			first := u.Servers[0]
+			require.NoError(t, first.Stop(wait.WithTimeout(t, cmdtest.Timeout)))
+			first.SetBinary(u.new)
+			refused, cancel := context.WithCancel(wait.WithTimeout(t, cmdtest.Timeout))
+			ended := make(chan error, 1)
+			go func() { ended <- first.Restart(refused) }()
+			wait.Until(t, "the log has the remedy", func() bool { return u.has(0, "or stop all servers and then upgrade them") })
+			cancel()
+			if err := <-ended; err == nil {
+				t.Fatal("the upgraded server has joined")
+			}
+
+			require.NoError(t, u.Kill())
+			for _, s := range u.Servers {
+				s.SetBinary(u.new)
+			}
+			require.NoError(t, u.Restart(wait.WithTimeout(t, cmdtest.Timeout)))
+			cmdtest.Settled(t, u.Ensemble)
+			cmdtest.Expect(t, 0, "Created", "cli", "--server", u.Addrs(), "create", "/after")
+			for _, s := range u.Servers {
+				cmdtest.HasWrites(t, s.Addr, u.load.RequestLogs())
+			}
+		})
 	}
 }

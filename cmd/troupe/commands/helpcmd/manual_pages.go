@@ -26,7 +26,7 @@ func NewPages(commands []*cobra.Command) (topics []*cobra.Command) {
 		if slices.ContainsFunc(commands, func(c *cobra.Command) bool { return c.Name() == p.Name }) {
 			continue
 		}
-		c := &cobra.Command{Use: p.Name, Aliases: p.Aliases, Short: p.Summary, Hidden: p.Name != manual.ContentsPage}
+		c := &cobra.Command{Use: p.Name, Short: p.Summary, Hidden: p.Name != manual.ContentsPage}
 		c.SetHelpFunc(func(c *cobra.Command, _ []string) { showText(c.OutOrStdout(), manual.Format(p.Text(), pageWidth())) })
 		topics = append(topics, c)
 	}

@@ -1,7 +1,6 @@
 package servercmd
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,11 +10,9 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/logreplay"
-	"troupe/bench/servers"
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/persistence/metadata"
-	"troupe/wire/peermsg"
 )
 
 func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
@@ -63,44 +60,6 @@ func TestCheck_AnnouncesHeldDialsWithoutTheTree(t *testing.T) {
 		r.checkMembershipSource(&cfg, logreplay.VerifyResult{NotVerified: []string{"the tree's digest"}})
 		if strings.Contains(warnings.String(), "does not dial") != isHeld {
 			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, isHeld)
-		}
-	}
-}
-
-func TestCheck_AnnouncesTheLimitsOfAForcedEdit(t *testing.T) {
-	dir := t.TempDir()
-	cmdtest.WriteAtomically(t, filepath.Join(dir, "myid"), "1")
-	ports, err := servers.ReserveFreePorts(5)
-	require.NoError(t, err)
-	for _, isSet := range []bool{true, false} {
-		cfg := cmdtest.WriteConfig(t, "dataDir="+dir, "initLimit=10", "syncLimit=5", fmt.Sprint("trustEmptyServers=", isSet),
-			fmt.Sprintf("server.1=127.0.0.1:%d:%d;127.0.0.1:%d", ports[0], ports[1], ports[2]), fmt.Sprintf("server.2=127.0.0.1:%d:%d", ports[3], ports[4]))
-		if status, out, errs := cmdtest.Run(t, "check", cfg); status != 0 || strings.Contains(out, "forces an edit") != isSet {
-			t.Errorf("trustEmptyServers=%t: got status %d, %s%s", isSet, status, out, errs)
-		}
-	}
-}
-
-func TestCheck_WarnsOfAnUnfinishedRecoveryByAnEarlierRelease(t *testing.T) {
-	for name, c := range map[string]struct {
-		log               *peermsg.RecoveredLog
-		isUnserved, warns bool
-	}{
-		"before the first election": {isUnserved: true, warns: true},
-		"after it":                  {},
-		"by this release":           {log: &peermsg.RecoveredLog{}, isUnserved: true},
-	} {
-		var cfg config.Config
-		cfg.DataDir = t.TempDir()
-		require.NoError(t, os.Mkdir(filepath.Join(cfg.DataDir, metadata.DirName), 0o755))
-		var record metadata.RestoreRecord
-		record.SetRecovery(&peermsg.Recovery{Origins: []string{"e"}, Zxid: 5, Log: c.log})
-		require.NoError(t, metadata.SaveRestoreRecord(cfg.DataDir, nil, record))
-		var warnings strings.Builder
-		r := &checkReport{out: io.Discard, errs: &warnings}
-		r.checkFirstElection(&cfg, logreplay.VerifyResult{IsUnserved: c.isUnserved})
-		if strings.Contains(warnings.String(), "recover --undo") != c.warns {
-			t.Errorf("%s: got %q, want a warning: %t", name, &warnings, c.warns)
 		}
 	}
 }

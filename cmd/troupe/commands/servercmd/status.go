@@ -133,7 +133,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only
 	probed, err := daemon.ProbeForClients(ctx, cfg)
 	mode, certificateWarning := probed.Mode, probed.Certificate
-	if r, err := target.Of(cfg).OwnHealth(ctx); err == nil { // earlier releases do not report it
+	if r, err := target.Of(cfg).OwnHealth(ctx); err == nil {
 		retire.CompleteReport(ctx, cfg, &r)
 		s.Ensemble = &r
 	}

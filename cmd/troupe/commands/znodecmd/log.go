@@ -76,11 +76,12 @@ func newLog() *cobra.Command {
 			} else if _, chroot := target.ServerVariable(); chroot != "" {
 				output.Notef(cmd.ErrOrStderr(), "the chroot %s of $%s does not apply with --data: give the full path", chroot, remote.ServerVariable)
 			}
-			h, err := readEitherSpelling(&t, query, func(q history.Query) (*history.History, error) { return readHistory(cmd, &flags, dirs, q) })
+			query.Path = t.Path(query.Path)
+			h, err := readHistory(cmd, &flags, dirs, query)
 			if err != nil {
 				return err
 			}
-			t.NotePath("the history", query.Path, h.Path)
+			t.NotePath("the history", h.Path)
 			if h.UndoHint != nil {
 				from := "BACKUP"
 				zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
@@ -164,22 +165,6 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFl
 		return " zoo.cfg"
 	}
 	return ""
-}
-
-// readEitherSpelling reads the history of a path below the chroot. If that znode has never existed, and the path begins with the
-// chroot, it reads that of the path itself.
-func readEitherSpelling(t *target.Target, given history.Query, read func(history.Query) (*history.History, error)) (*history.History, error) {
-	q := given
-	q.Path = t.Path(given.Path)
-	below, err := read(q)
-	if err != nil || below.HasExisted || !t.MayBeFullPath(given.Path) {
-		return below, err
-	}
-	full, err := read(given)
-	if err == nil && len(full.Changes) == 0 && !full.HasExisted && len(below.Changes) > 0 { // attempts that have failed
-		return below, nil
-	}
-	return full, err
 }
 
 func readHistory(cmd *cobra.Command, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {

@@ -129,8 +129,7 @@ func (p *plan) containersProgram() program {
 //
 //	bash -c SCRIPT troupe-chart-NAME ARGUMENT...
 //
-// The binary runs the task itself, since the -static image has no shell. The script is for the images of earlier
-// releases, which the chart also runs.
+// The binary runs the task itself, since the -static image has no shell. It ignores the script.
 func (p *plan) addChartTask(command []string) bool {
 	if len(command) < 4 || command[0] != "bash" {
 		return false

@@ -95,8 +95,8 @@ func (t termination) decide() (preStopAction, string) {
 	case t.health.Status == health.Unavailable:
 		return stop, "the server is not part of a quorum"
 	case safe && self.Leader && !t.transferred:
-		// Followers of release 0.3.0 and earlier do not report whether they reach each other, which they may not while a
-		// DNS cache has a restarted pod's old address. So transfer leadership before stopping: the next leader's report
+		// The followers may not reach each other while a DNS cache has
+		// a restarted pod's old address. So transfer leadership before stopping: the next leader's report
 		// reveals such a problem.
 		return actionTransfer, "the server is the leader"
 	case safe:

@@ -166,7 +166,7 @@ const lockFile = "backup.lock"
 var errLocked = errors.New("is in progress")
 
 // lock creates the directory, and locks it against other backups. NFS passes only the lock of a regular file on to its
-// server. Releases before 0.3.0 lock the directory itself, so lock takes both. The returned function may be called twice.
+// server. A reader may find no such file, and locks the directory, so lock takes both. The returned function may be called twice.
 func (d dirStorage) lock() (unlock func(), err error) {
 	if err := makeDirs(string(d), 0o700); err != nil {
 		return nil, err
@@ -214,7 +214,7 @@ func LockShared(dir string) (unlock func(), err error) {
 	}
 	for _, path := range []string{dir, filepath.Join(dir, lockFile)} {
 		f, err := os.Open(path)
-		if path != dir && isMissing(err) { // only a release before 0.3.0 has written here
+		if path != dir && isMissing(err) { // the oldest backups have no lock file
 			break
 		}
 		if err == nil {

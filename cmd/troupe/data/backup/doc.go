@@ -50,8 +50,8 @@
 //
 // A manifest of format 1 has a single snapshot, whose "file", "bytes" and "sha256" are fields of the manifest itself. Format 2 has
 // lists of snapshots and logs. In format 3, names may end in .<generation>-<random>: all files in a bucket, and merged logs.
-// Format 4 has no files, and a "state": its timeline is pending or has expired. Releases before 0.2.0 read formats 1 and 2, and
-// 0.2.0 also format 3. They ignore the fields that they do not know, and the later timelines. testdata has a sample of each format.
+// Format 4 has no files, and a "state": its timeline is pending or has expired. Only formats 3 and 4 are written.
+// testdata has a sample of each format.
 //
 // A log is a sequence of records as wal.AppendBackupRecord writes them, so logs are merged by concatenation.
 package backup

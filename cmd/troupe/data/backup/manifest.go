@@ -25,10 +25,7 @@ const (
 	// snapshotDir is the backup's subdirectory for snapshots. Its name is the one that Apache ZooKeeper expects.
 	snapshotDir = "version-2"
 	logDir      = "transactions"
-	// A backup's manifest is written in the earliest format version that can express it, so that earlier releases can
-	// read it.
-	firstFormat = 1 // the backup is a single snapshot
-	listFormat  = 2 // lists of snapshots and logs, whose file names have no unique suffix
+	firstFormat = 1 // the backup is a single snapshot; this format and the next are only read
 	format      = 3
 	emptyFormat = 4 // a pending or expired timeline, which has no files
 )
@@ -51,8 +48,7 @@ type Manifest struct {
 	Zxid   Zxid      `json:"zxid"` // zxid of the newest transaction
 	// Voters maps the voters' server ids to their addresses. It is empty for a standalone server.
 	Voters map[string]string `json:"ensemble"`
-	// Membership is the data of /zookeeper/config if a reconfig has changed it. Releases up to 2588b20 ignore this
-	// field.
+	// Membership is the data of /zookeeper/config if a reconfig has changed it.
 	Membership    string `json:"servers,omitempty"`
 	*FileEntry           // the backup's only snapshot, in manifest format 1
 	LastTxnMillis int64  `json:"newest,omitempty"` // timestamp of the snapshot's last transaction, in manifest format 1
@@ -67,19 +63,19 @@ type Manifest struct {
 	LastTxn *TxnID `json:"mark,omitempty"`
 
 	State timelineState `json:"state,omitempty"`
-	// ClusterID identifies the ensemble that writes the timeline, and Ancestors those that its data descend from. Releases
-	// before 0.3.0 drop these and all following fields when they add to a backup.
+	// ClusterID identifies the ensemble that writes the timeline, and Ancestors those that its data descend from.
+	// This field and the following ones are absent from the oldest backups.
 	ClusterID string    `json:"cluster_id,omitempty"`
 	Ancestors []string  `json:"ancestors,omitempty"`
 	Parent    int       `json:"parent,omitempty"` // the timeline that this one has branched off
 	Began     time.Time `json:"began,omitzero"`   // the time of its first backup
 	// Tenure is the leader at the last backup. It tells the ensemble from copies of its disks, which have the same id.
 	Tenure *adminapi.Tenure `json:"tenure,omitempty"`
-	// Tenures is the ensemble's epoch history at the last backup. Releases up to commit 9f810997 drop it, and the next two.
+	// Tenures is the ensemble's epoch history at the last backup.
 	Tenures []adminapi.Tenure `json:"tenures,omitempty"`
 	// Predecessors are the timelines that this one is recorded to succeed.
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
-	// Origin is nil unless the ensemble is known to be restored from another timeline. Releases up to 0.4.0 drop it.
+	// Origin is nil unless the ensemble is known to be restored from another timeline.
 	Origin *Origin `json:"origin,omitempty"`
 	// ForcedRecovery is the id of the last forced recovery that the ensemble's servers have reported.
 	ForcedRecovery string `json:"forced_recovery,omitempty"`
@@ -245,14 +241,9 @@ func (m *Manifest) fileNames() map[string]bool {
 	return names
 }
 
-// encode returns the manifest's text, in the earliest format that can express it.
+// encode returns the manifest's text.
 func (m *Manifest) encode() ([]byte, error) {
-	out := *m
-	if m.Format == listFormat && len(m.Snapshots) == 1 && len(m.Logs) == 0 {
-		s := m.Snapshots[0]
-		out.Format, out.FileEntry, out.LastTxnMillis, out.Digest, out.Snapshots = firstFormat, &s.FileEntry, s.LastTxnMillis, s.Digest, nil
-	}
-	b, err := json.MarshalIndent(out, "", "  ")
+	b, err := json.MarshalIndent(m, "", "  ")
 	return append(b, '\n'), err
 }
 
@@ -261,13 +252,10 @@ func (m *Manifest) store(dir storage) error {
 	next := *m
 	next.Generation++
 	next.FileEntry, next.LastTxnMillis, next.Digest, next.rebuiltBecause = nil, 0, "", ""
-	switch {
-	case m.State != stateActive:
-		next.Format = emptyFormat
-	case slices.ContainsFunc(m.files(), func(p *FileEntry) bool { return generationOf(p.File) > 0 }):
-		next.Format, next.Zxid = format, m.lastZxid()
-	default:
-		next.Format, next.Zxid = listFormat, m.lastZxid()
+	next.Format = emptyFormat
+	if m.State == stateActive {
+		next.Format = format
+		next.Zxid = m.lastZxid()
 	}
 	if dir.exclusive() {
 		next.Reservations = nil

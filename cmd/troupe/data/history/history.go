@@ -56,8 +56,6 @@ type History struct {
 	UndoHint *UndoHint       `json:"undo,omitempty"`
 	// ReplayableFrom is the earliest zxid whose znodes a server's own files have completely.
 	ReplayableFrom wire.Zxid `json:"-"`
-	// HasExisted means that the znode exists, or has existed at any time that the log covers.
-	HasExisted bool `json:"-"`
 
 	undoWindow   *undoWindow // nil unless the source is the log that a server uses
 	hasTimeRange bool        // the query has --since or --until

@@ -48,7 +48,6 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 		if !log.isSetAside { // no checkpoint will change those files
 			h.undoWindow = window
 		}
-		h.HasExisted = s.node(q.Path) != nil
 		return log.scan(func(r *schema.Record) error {
 			if r.Zxid > h.ReplayableFrom {
 				window.add(r)
@@ -230,9 +229,6 @@ func (s *logScan) record(r *schema.Record) {
 		}
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
-		if !above && c.Result == "ok" {
-			s.history.HasExisted = true
-		}
 		if s.hasTime(c.Time) && s.hasZxid(r.Zxid) && (above || s.hasPath(c.Path)) {
 			s.history.Changes = append(s.history.Changes, c)
 		}

@@ -31,7 +31,6 @@ type Conn struct {
 	conn *client.Conn
 
 	serverIsTroupe, serverIsKeeper bool // the kind of server; both false for Apache ZooKeeper, and if it is not known
-	supportsGetKind                bool // the server supports Troupe's getKind request
 }
 
 // Dial connects to the first of opts.Servers that answers. auth has credentials, each as scheme:credential.
@@ -106,11 +105,6 @@ func (c *Conn) detectServerKind(ctx context.Context) error {
 	}
 	c.serverIsTroupe = features != 0
 	if c.serverIsTroupe {
-		_, err := c.conn.Do(ctx, &wire.GetNodeKind{Path: "/"})
-		c.supportsGetKind = !errors.Is(err, wire.Unimplemented) && !needsResend(err)
-		if !c.supportsGetKind {
-			return c.reconnect(ctx) // earlier Troupe releases close the connection when they receive getKind
-		}
 		return nil
 	}
 	stat, err := c.conn.Absolute().Exists(ctx, znode.APIVersionPath, false)
@@ -132,7 +126,7 @@ func (c *Conn) Close() {
 func (c *Conn) LastZxid() wire.Zxid { return c.conn.LastZxid() }
 
 // DetectsContainerAndTTLNodes reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
-func (c *Conn) DetectsContainerAndTTLNodes() bool { return c.supportsGetKind }
+func (c *Conn) DetectsContainerAndTTLNodes() bool { return c.serverIsTroupe }
 
 // SupportsSettingVersions reports whether the ensemble supports Troupe's request that raises a znode's versions and sequence
 // counter. It probes with a multi that changes nothing.

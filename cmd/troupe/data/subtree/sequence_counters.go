@@ -55,8 +55,8 @@ func (p *Plan) checkSequenceCounters(all []*Node, parents map[string]*parent) er
 			continue
 		}
 		text := fmt.Sprintf("%s is a sequential znode, but this server cannot set sequence counters. The counter of its parent would be %d, "+
-			"so sequential creates there would get out of order and then fail with NodeExists. Nothing was written. On Troupe, run "+
-			"'troupe ensemble finalize' first. If nobody creates sequential znodes there, add --ignore-sequence-counters",
+			"so sequential creates there would get out of order and then fail with NodeExists. Nothing was written. "+
+			"If nobody creates sequential znodes there, add --ignore-sequence-counters",
 			QuotePath(s.Path), parents[dir].sequence)
 		return &LineError{s.Line, text}
 	}

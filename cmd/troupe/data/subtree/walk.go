@@ -61,7 +61,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*treewalk.Entry[visitedZnode],
 		n.Version, n.Aversion, n.NextSequence = s.stat.Version, s.stat.Aversion, c.nextSequence(s.stat)
 		if s.stat.EphemeralOwner != 0 {
 			n.Kind = wire.Ephemeral
-		} else if c.supportsGetKind {
+		} else if c.serverIsTroupe {
 			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
 		}
 		if s.stat.NumChildren > 0 || c.serverIsKeeper { // some releases of Keeper miscount children

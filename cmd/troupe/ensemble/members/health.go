@@ -5,8 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"regexp"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -55,7 +53,7 @@ func FromMembership(list membership.Membership, o client.Options) *Ensemble {
 	return &Ensemble{membership: list, options: o}
 }
 
-// Health returns the ensemble's health. If no server answers the four-letter word hlth, as in earlier releases, the
+// Health returns the ensemble's health. If no server answers the four-letter word hlth, as in ZooKeeper, the
 // report is derived from the given server states, and lacks the replication lag.
 func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Report {
 	addrs := append([]string{}, e.options.Servers...)
@@ -83,8 +81,6 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 	return r
 }
 
-var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
-
 func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) health.Report {
 	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader",
 		Quorum: e.membership.QuorumConfig().Quorum(), HasProgressReport: true}
@@ -96,11 +92,6 @@ func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) healt
 		v.Members = append(v.Members, m)
 		if s.Mode == state.RoleLeader || s.Mode == state.RoleStandalone && len(states) == 1 {
 			v.Self, v.Leader = s.ID, s.ID
-			answer, _ := e.askFirst(ctx, clientAddresses(s.Server), "mntr") // without an answer, the version stays unknown
-			if found := clusterVersionLine.FindStringSubmatch(answer); found != nil {
-				n, _ := strconv.ParseUint(found[1], 10, 8) // the regexp matched digits; an overflow gives the maximum
-				v.ClusterVersion = uint8(n)
-			}
 		} else if s.serves() && s.Mode != state.RoleStandalone {
 			v.Progress = append(v.Progress, peermsg.LearnerProgress{Server: s.ID, Serving: true})
 		}
@@ -109,7 +100,6 @@ func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) healt
 	r.Derived = true
 	r.Standalone = len(states) == 1 && states[0].Mode == state.RoleStandalone
 	r.Warnings = append(r.Warnings,
-		"no server answers the four-letter word hlth, so this report is derived from srvr, "+
-			"and shows neither replication lag nor whether the cluster version is held")
+		"no server answers the four-letter word hlth, so this report is derived from srvr, and shows no replication lag")
 	return r
 }

@@ -119,7 +119,7 @@ func (e *Ensemble) replace(ctx context.Context, q replaceRequest) (r Replacement
 		return r, notReplacedError(old)
 	}
 	return r, fmt.Errorf("server %d serves, but no member has told whether it is a new server or the old one: "+
-		"run the command on another member with its zoo.cfg, or add hlth to 4lw.commands.whitelist; releases before 0.4.0 cannot tell", old.ID)
+		"run the command on another member with its zoo.cfg, or add hlth to 4lw.commands.whitelist", old.ID)
 }
 
 // followsAt reports whether the member with the id of s follows this ensemble, and answers at the client address of s.

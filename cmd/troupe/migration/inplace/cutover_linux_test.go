@@ -217,9 +217,8 @@ func TestCheckHasMigrated_PrefersTheServersOwnAnswer(t *testing.T) {
 		peer        peermsg.MigrationPhase
 		hasMigrated bool
 	}{
-		"migrated data":          {own: &peermsg.Migration{Phase: peermsg.MigrationTakenOver}, peer: peermsg.MigrationNone, hasMigrated: true},
-		"other data":             {own: &peermsg.Migration{Phase: peermsg.MigrationNone}, peer: peermsg.MigrationTakenOver},
-		"a release before 0.5.0": {peer: peermsg.MigrationNone, hasMigrated: true},
+		"migrated data": {own: &peermsg.Migration{Phase: peermsg.MigrationTakenOver}, peer: peermsg.MigrationNone, hasMigrated: true},
+		"other data":    {own: &peermsg.Migration{Phase: peermsg.MigrationNone}, peer: peermsg.MigrationTakenOver},
 	} {
 		m := newPreparedMachine(t)
 		m.addPeer(2, c.peer)

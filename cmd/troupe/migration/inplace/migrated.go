@@ -41,7 +41,7 @@ func hasMigrated(ctx context.Context, c *config.Config) (bool, error) {
 	defer client.Dialer.Resolver.Close()
 	own, err := client.Migration(ctx, c.Self().QuorumAddress())
 	if err == nil {
-		return own == nil || own.Phase != peermsg.MigrationNone, nil // releases before 0.5.0 show a takeover only by their mode
+		return own != nil && own.Phase != peermsg.MigrationNone, nil
 	}
 	// A machine may not reach its own advertised address.
 	if slices.ContainsFunc(apache.AskPeers(ctx, client, c), apache.Peer.HasSeenCutover) {

@@ -17,26 +17,8 @@ spec:
   containers:
   - name: test
     {{- include "troupe.program" . | nindent 4 }}
-    command: [/docker-entrypoint.sh, bash, -ec]
+    command: [/docker-entrypoint.sh, bash, -c, '', troupe-chart-test]
     args:
-    - |
-      until curl -fs http://{{ $name }}-0.{{ $name }}-headless:7000/readyz; do sleep 1; done
-      unset ZOO_SERVER_OLD_USERS_FILE ZOO_SERVER_OLD_PASSWORDS_FILE
-      /docker-entrypoint.sh troupe version # also writes the credentials for zkCli.sh
-      export CLIENT_JVMFLAGS=${3:-${CLIENT_JVMFLAGS-}}
-      until zkCli.sh -server {{ $name }}:{{ $port }} create ${znode:=/helm-test-$RANDOM$RANDOM} written; do
-        ((++failures < 10))
-        znode=
-        sleep 1
-      done
-      until zkCli.sh -server {{ $name }}-0.{{ $name }}-headless:{{ $port }} get $znode; do sleep 1; done
-      # After a lost connection, the delete may or may not have been applied.
-      until result=$(zkCli.sh -server {{ $name }}:{{ $port }} delete $znode 2>&1) || [[ $result == *"does not exist"* ]]; do
-        echo "$result"
-        ((++failures < 20))
-        sleep 1
-      done
-    - troupe-chart-test
     - {{ $name }}:{{ $port }}
     - {{ $name }}-0.{{ $name }}-headless:{{ $port }}
     # The server's certificate must be signed by its CA. Its names are the user's choice, so they are not checked.
