@@ -3,7 +3,6 @@ package logreplay
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/rs/zerolog"
 
@@ -86,7 +85,7 @@ const readAttempts = 5
 
 // CheckStandaloneData returns the error that a standalone server, or a self-managed server that is not a member, would
 // report about its data at startup. It writes nothing, and is safe while the server runs.
-func CheckStandaloneData(cfg *config.Config) (err error) {
+func CheckStandaloneData(cfg *config.Config) error {
 	check := checkStandaloneOnDisk
 	switch {
 	case cfg.NeedsBootstrap():
@@ -94,9 +93,13 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 	case cfg.Ensemble():
 		return nil
 	}
+	return retryWhileCorrupt(func() error { return check(cfg, unlocked.New().Options()) })
+}
+
+func retryWhileCorrupt(attempt func() error) (err error) {
 	for range readAttempts {
-		if err = check(cfg, unlocked.New().Options()); !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
-			return err
+		if err = attempt(); !looksCorrupt(err) {
+			break
 		}
 	}
 	return err

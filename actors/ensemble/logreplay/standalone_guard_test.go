@@ -2,6 +2,7 @@ package logreplay
 
 import (
 	"errors"
+	"io/fs"
 	"maps"
 	"testing"
 
@@ -15,19 +16,21 @@ func TestCheckStandaloneData_RefusesDataThatOtherServersMayServe(t *testing.T) {
 		history steps
 		want    string
 	}{
-		"no data":                         {},
-		"a standalone server":             {history: steps{servedAlone}},
-		"an import":                       {history: steps{imported}},
-		"a sole voter":                    {history: steps{memberOf(1)}},
-		"a member":                        {history: steps{memberOf(1, 2, 3)}, want: "with the voters 1 2 3"},
-		"a member with its lines":         {history: steps{memberOf(1, 2, 3), listing(1, 2, 3)}},
-		"a member of an earlier release":  {history: steps{memberOf()}, want: "of several servers"},
-		"another server's sole voter":     {history: steps{memberOf(2)}, want: "with the voters 2"},
-		"it has grown by a command":       {history: steps{memberOf(1), reconfigured(true, ids{1}, ids{1, 2})}, want: "server.2="},
-		"that is in the checkpoint":       {history: steps{memberOf(1), reconfigured(true, ids{1}, ids{1, 2}), trimmed}, want: "server.2="},
-		"that may be committed":           {history: steps{memberOf(1), reconfigured(false, ids{1}, ids{1, 2})}, want: "server.2="},
-		"it has shrunk by a command":      {history: steps{memberOf(1, 2), reconfigured(true, ids{1, 2}, ids{1})}},
-		"it has stopped right after that": {history: steps{memberOf(1, 2), reconfigured(false, ids{1, 2}, ids{1})}},
+		"no data":                          {},
+		"a standalone server":              {history: steps{servedAlone}},
+		"an import":                        {history: steps{imported}},
+		"only ZooKeeper's files":           {history: steps{servedAlone, wiped, besideZooKeeper}},
+		"standalone data need no recovery": {history: steps{servedAlone, checkpointed, (*datatest.Disk).DamageSnapshot}},
+		"a sole voter":                     {history: steps{memberOf(1)}},
+		"a member":                         {history: steps{memberOf(1, 2, 3)}, want: "with the voters 1 2 3"},
+		"a member with its lines":          {history: steps{memberOf(1, 2, 3), listing(1, 2, 3)}},
+		"a member of an earlier release":   {history: steps{memberOf()}, want: "of several servers"},
+		"another server's sole voter":      {history: steps{memberOf(2)}, want: "with the voters 2"},
+		"it has grown by a command":        {history: steps{memberOf(1), reconfigured(true, ids{1}, ids{1, 2})}, want: "server.2="},
+		"that is in the checkpoint":        {history: steps{memberOf(1), reconfigured(true, ids{1}, ids{1, 2}), trimmed}, want: "server.2="},
+		"that may be committed":            {history: steps{memberOf(1), reconfigured(false, ids{1}, ids{1, 2})}, want: "server.2="},
+		"it has shrunk by a command":       {history: steps{memberOf(1, 2), reconfigured(true, ids{1, 2}, ids{1})}},
+		"it has stopped right after that":  {history: steps{memberOf(1, 2), reconfigured(false, ids{1, 2}, ids{1})}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -97,6 +100,9 @@ func TestCheckSoleCopyIntact_RefusesAnIncompleteLogThatNoLeaderCanComplete(t *te
 		"an incomplete log":         {history: steps{servedAlone, incomplete("")}, refused: true},
 		"that of a sole voter":      {history: steps{memberOf(1), incomplete("ours")}, refused: true},
 		"other members have a copy": {history: steps{memberOf(1, 2, 3), incomplete("ours")}},
+		"an incomplete import":      {history: steps{imported, corruptTail}, refused: true},
+		"ZooKeeper completes that":  {history: steps{imported, corruptTail, following}},
+		"but not a log of its own":  {history: steps{servedAlone, corruptTail, following}, refused: true},
 		"it has peers":              {history: steps{servedAlone, incomplete(""), listing(1, 2, 3)}},
 		"the operator accepts it":   {history: steps{servedAlone, incomplete(""), configured("trustEmptyServers=true")}},
 	} {
@@ -114,5 +120,14 @@ func TestCheckSoleCopyIntact_RefusesAnIncompleteLogThatNoLeaderCanComplete(t *te
 				t.Errorf("without a tree: got %v, want a refusal: %t", err, want)
 			}
 		})
+	}
+}
+
+func TestCheckStandaloneData_RetriesOnlyWhatARunningServerCanCause(t *testing.T) {
+	for failure, want := range map[error]int{persistence.ErrDamaged: readAttempts, fs.ErrNotExist: readAttempts, fs.ErrPermission: 1, nil: 1} {
+		attempts := 0
+		if err := retryWhileCorrupt(func() error { attempts++; return failure }); err != failure || attempts != want {
+			t.Errorf("got %v after %d attempts, want %v after %d", err, attempts, failure, want)
+		}
 	}
 }

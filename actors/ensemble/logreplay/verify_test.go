@@ -2,6 +2,8 @@ package logreplay
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -130,6 +132,81 @@ func TestVerify_SummarizesTheACLsOfUncommittedWritesToo(t *testing.T) {
 	d.Must(err)
 	if !v.ACLs.HasPrivateZnodes || !slices.Equal(v.ACLs.Root, wire.OpenACL) {
 		t.Errorf("got %+v, want an open root and private znodes", v.ACLs)
+	}
+}
+
+func TestVerify_TellsCorruptionFromFilesThatChange(t *testing.T) {
+	damage := func(n int) error { return fmt.Errorf("%w: file %d", persistence.ErrDamaged, n) }
+	one := damage(1)
+	for name, c := range map[string]struct {
+		failures   []error // of the attempts, the last of which must be the last that is made
+		want       error
+		unverified bool
+	}{
+		"a file that changed once":  {failures: []error{one, nil}},
+		"a file that was removed":   {failures: []error{fs.ErrNotExist, nil}},
+		"the same damage twice":     {failures: []error{damage(2), one, one}, want: one},
+		"another error":             {failures: []error{fs.ErrPermission}, want: fs.ErrPermission},
+		"files that always changed": {failures: []error{damage(1), damage(2), damage(3), damage(4), damage(5)}, unverified: true},
+	} {
+		for _, isLatent := range []bool{false, true} {
+			attempts := 0
+			v, err := repeatUntilStable(func() (VerifyResult, error) {
+				attempts++
+				if isLatent {
+					return VerifyResult{LatentCorruption: c.failures[attempts-1]}, nil
+				}
+				return VerifyResult{}, c.failures[attempts-1]
+			})
+			if !errors.Is(errors.Join(err, v.LatentCorruption), c.want) || attempts != len(c.failures) || (len(v.NotVerified) > 0) != c.unverified {
+				t.Errorf("%s, latent %t: got %+v and %v after %d attempts, want %+v", name, isLatent, v, err, attempts, c)
+			}
+		}
+	}
+}
+
+func TestVerify_LeavesOnlyAPendingImportToTheImporter(t *testing.T) {
+	for name, c := range map[string]struct {
+		history    steps
+		isVerified bool
+	}{
+		"ZooKeeper's files":      {history: steps{servedAlone, wiped, besideZooKeeper}},
+		"a ZooKeeper to copy":    {history: steps{following}},
+		"nothing to import":      {isVerified: true},
+		"an import that is done": {history: steps{imported, following}, isVerified: true},
+	} {
+		if v, err := Verify(build(t, c.history).Config, true); err != nil || (v.ACLs != nil) != c.isVerified {
+			t.Errorf("%s: got %+v and %v, want a verified tree: %t", name, v, err, c.isVerified)
+		}
+	}
+}
+
+func TestVerify_RefusesADamagedMembershipBeforeAnImport(t *testing.T) {
+	d := build(t, steps{servedAlone, wiped, besideZooKeeper, selfManaged})
+	d.Must(os.MkdirAll(d.Config.StateDir(), 0o700))
+	d.DamageFile(metadata.MembershipFile)
+	if _, err := Verify(d.Config, true); !errors.Is(err, persistence.ErrDamaged) {
+		t.Errorf("got %v, want damage", err)
+	}
+}
+
+func TestVerify_ReportsALiveCopyAndTheSpaceThatAStartNeeds(t *testing.T) {
+	d := build(t, steps{memberOf(1, 2, 3), copiedLive, listing(1, 2, 3)})
+	v, err := Verify(d.Config, true)
+	if err != nil || v.IncompleteCopyZxid != d.LastZxid() || v.LastZxid != d.LastZxid()-2 || v.DataBytes <= 0 || v.LogBytes <= 0 {
+		t.Errorf("got %+v and %v, want a copy that lacks two writes up to %v, and bytes for both directories", v, err, d.LastZxid())
+	}
+}
+
+func TestVerify_BuildsALargeTreeOnlyOnRequest(t *testing.T) {
+	d := build(t, steps{memberOf(1, 2, 3), checkpointed, listing(1, 2, 3)})
+	padding := filepath.Join(d.Dirs().Snapshot, "padding") // counts as part of the snapshot
+	d.Must(errors.Join(os.WriteFile(padding, nil, 0o600), os.Truncate(padding, maxQuickSnapshotBytes)))
+	for _, full := range []bool{false, true} {
+		v, err := Verify(d.Config, full)
+		if err != nil || v.LastZxid != d.LastZxid() || (v.ACLs != nil) != full || (len(v.NotVerified) == 0) != full {
+			t.Errorf("full = %t: got %+v and %v, want a tree only then, and else a list of what is not verified", full, v, err)
+		}
 	}
 }
 
