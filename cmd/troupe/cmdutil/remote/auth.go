@@ -100,7 +100,7 @@ const (
 	maxCredentials   = 100
 )
 
-// readCredentials returns the credentials in a file, in whatever encoding an editor has saved it.
+// readCredentials returns the credentials in a file, which is in UTF-8 or UTF-16.
 func readCredentials(path string) ([]string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -117,6 +117,9 @@ func readCredentials(path string) ([]string, error) {
 	text, err := properties.Decode(data)
 	if err != nil {
 		return nil, err
+	}
+	if before, _, isInvalid := strings.Cut(text.Content, string(unicode.ReplacementChar)); isInvalid {
+		return nil, fmt.Errorf("%s: line %d is not valid UTF-8; save the file as UTF-8", path, strings.Count(before, "\n")+1)
 	}
 	if strings.TrimSpace(text.Content) == "" {
 		return nil, fmt.Errorf("%s has no credentials: want a line such as digest:super:PASSWORD", path)

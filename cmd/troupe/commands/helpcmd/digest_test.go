@@ -32,14 +32,15 @@ func TestDigest_MatchesApacheHashes(t *testing.T) {
 	}
 }
 
-// An auth file is read in any encoding that an editor saves. A file without credentials is refused without echoing what
+// An auth file is read as UTF-8 or UTF-16. A file without credentials is refused without echoing what
 // may be a password. An empty password never yields a superDigest line.
-func TestDigest_ReadsAuthFileInAnyEncoding(t *testing.T) {
+func TestDigest_ReadsAuthFileInUTF8AndUTF16(t *testing.T) {
 	const line, login = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n", "digest:super:test"
 	for text, refusal := range map[string]string{
 		login + "\r\n": "", "\ufeff" + login: "", "\n  " + login + "\n \t\n": "",
 		"\xff\xfe" + strings.Join(strings.Split(login+"\r\n", ""), "\x00") + "\x00": "",
-		"": "has no credentials", " \n": "has no credentials", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
+		"\ndigest:super:hunter2\xe9\n":                                              "line 2 is not valid UTF-8",
+		"":                                                                          "has no credentials", " \n": "has no credentials", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
 	} {
 		path := filepath.Join(t.TempDir(), "login")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
