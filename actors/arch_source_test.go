@@ -52,10 +52,11 @@ func TestArch_PackagesHaveSpecificNamesAndDocs(t *testing.T) {
 // unsafeException is the only file that uses another module's unexported parts. No released binary includes it.
 const unsafeException = "actors/protoactor/remote_start_race.go"
 
-// rawSyscallFiles pass the addresses of their own buffers to the kernel.
+// rawSyscallFiles share their own buffers with the kernel.
 var rawSyscallFiles = []string{
-	"../cmd/troupe/supervisor/inherited_linux.go", // x/sys/unix has neither sigaction nor fork
-	"../wire/recipe/lease_clock_linux.go",         // programs that import the package need no other module in their go.sum
+	"../cmd/troupe/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
+	"../cmd/troupe/supervisor/inherited_linux.go",    // x/sys/unix has neither sigaction nor fork
+	"../wire/recipe/lease_clock_linux.go",            // programs that import the package need no other module in their go.sum
 }
 
 // TestArch_NoAccessToOtherModulesInternals forbids unsafe, linkname and reflection on unexported fields, in all files,

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"troupe/actors/security/authn"
+	"troupe/actors/security/sasl"
 )
 
 // StatusOf judges a connection's credential by the most recently reloaded credentials. A super user who has become an
@@ -23,7 +24,7 @@ func (c *Config) StatusOf(used authn.Credential) authn.CredentialStatus {
 	case used.Password == "": // the KDC decides on Kerberos users
 		return authn.CredentialCurrent
 	default:
-		return statusAmong(used.Password, l.Users[user], l.OldPasswords[user])
+		return statusAmong(sasl.Password(used.Password), l.Users[user], l.OldPasswords[user])
 	}
 }
 

@@ -1,9 +1,7 @@
 package health
 
 import (
-	"net"
 	"net/netip"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -44,16 +42,15 @@ func (r Report) WithoutAddresses() Report {
 
 // withoutHost keeps only whether an admin server is on the usual loopback address.
 func withoutHost(adminURL string) string {
-	u, err := url.Parse(adminURL)
-	if err != nil || u.Port() == "" {
+	scheme, address, _ := strings.Cut(adminURL, "://")
+	colon := strings.LastIndexByte(address, ':')
+	switch {
+	case colon < 0:
 		return ""
+	case slices.Contains([]string{"localhost", "127.0.0.1", "[::1]"}, address[:colon]):
+		return scheme + "://localhost" + address[colon:]
 	}
-	host := ""
-	if slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname()) {
-		host = "localhost"
-	}
-	u.Host = net.JoinHostPort(host, u.Port())
-	return u.String()
+	return scheme + "://" + address[colon:]
 }
 
 func hideInTexts(texts, hosts []string) []string {

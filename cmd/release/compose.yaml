@@ -1,7 +1,7 @@
 # Three servers on one machine, for Docker Compose. Save this file as compose.yaml. The servers authenticate each other
 # with a shared secret, which the first command generates unless the file .env already has it:
 #
-#   grep -qs TROUPE_QUORUM_SECRET .env || printf '\nTROUPE_QUORUM_SECRET=%s\n' "$(openssl rand -hex 20)" >>.env
+#   grep -qs TROUPE_QUORUM_SECRET .env || (umask 077; printf '\nTROUPE_QUORUM_SECRET=%s\n' "$(openssl rand -hex 20)" >>.env)
 #   docker compose up --wait
 #
 # Five servers, and three again:

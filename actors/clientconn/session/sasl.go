@@ -44,7 +44,7 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 		s.saslServer = nil
 		p.IDs = []wire.ID{{Scheme: "sasl", ID: a.User}}
 		isSuperUser := slices.Contains(s.o.Auth.current().SuperUsers, a.User)
-		if !s.Remember(authn.Credential{ID: p.IDs[0], Password: a.Password, IsSuperUser: isSuperUser}) {
+		if !s.Remember(authn.Credential{ID: p.IDs[0], Password: string(a.Password), IsSuperUser: isSuperUser}) {
 			return closeAsRevoked()
 		}
 		if isSuperUser {
