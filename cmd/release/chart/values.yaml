@@ -43,7 +43,7 @@ tls:
   # A Secret with tls.crt, tls.key and ca.crt, as cert-manager creates it. Clients can then connect with TLS on port 2281.
   secret: ""
   clientAuth: none # whether clients need a certificate: none, want or need
-  plain: true # whether clients may connect without TLS, on port 2181
+  plain: null # whether clients may connect without TLS, on port 2181; by default they may, unless clientAuth is need
 
 admin:
   # With true, no ACL lets a user export, restore, trace or control through the admin server: only super users may, such as

@@ -33,6 +33,7 @@ func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 		`config: {"fairness.limit.*": 1, "fairness.limit.sasl:a b": 2}`:                                           {`"fairness.limit.*=1\nfairness.limit.sasl\\:a\\ b=2"`},
 		"{image: {repository: a.example/b, digest: 'sha256:" + digest + "'}, global: {imageRegistry: c.example}}": {"c.example/b@sha256:" + digest},
 		"admin: {superUsersOnly: false}":                                                                          {`ZOO_CFG_admin_superUsersOnly: "false"`},
+		"tls: {secret: s, clientAuth: need}":                                                                      {"ZOO_CFG_clientPortAddress: 127.0.0.1"},
 		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER", `RequireClientSASLAuth: "true"`},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {
 			`has_quorum{namespace="` + n.name + `",job="zk"}`, `job="zk-backup"`, "replacement: zk-backup", `\"uid\": \"troupe\"`},

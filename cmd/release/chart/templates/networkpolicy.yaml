@@ -13,7 +13,7 @@ spec:
   ingress:
   - from: [{{ $servers }}]
   - ports:
-    {{- if .Values.tls.plain }}
+    {{- if include "troupe.plain" . }}
     - port: 2181
     {{- end }}
     {{- if .Values.tls.secret }}

@@ -6,7 +6,7 @@ spec:
   type: {{ .Values.service.type }}
   selector: {{- include "troupe.selector" . | nindent 4 }}
   ports:
-  {{- if .Values.tls.plain }}
+  {{- if include "troupe.plain" . }}
   - {name: client, port: 2181, targetPort: client}
   {{- end }}
   {{- if .Values.tls.secret }}

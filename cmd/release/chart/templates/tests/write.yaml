@@ -1,6 +1,6 @@
 # 'helm test' writes a znode through the Service, and reads it from one server. The pod stays, for 'helm test --logs'.
 {{- $name := include "troupe.name" . }}
-{{- $port := ternary 2181 2281 .Values.tls.plain }}
+{{- $port := include "troupe.clientPort" . }}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -22,7 +22,7 @@ spec:
     - {{ $name }}:{{ $port }}
     - {{ $name }}-0.{{ $name }}-headless:{{ $port }}
     # The server's certificate must be signed by its CA. Its names are the user's choice, so they are not checked.
-    - "{{ if not .Values.tls.plain }}-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/tls/ca.crt -Dzookeeper.ssl.hostnameVerification=false{{ if ne .Values.tls.clientAuth "none" }} -Dzookeeper.ssl.keyStore.location=/tls{{ end }}{{ end }}"
+    - "{{ if not (include "troupe.plain" .) }}-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/tls/ca.crt -Dzookeeper.ssl.hostnameVerification=false{{ if ne .Values.tls.clientAuth "none" }} -Dzookeeper.ssl.keyStore.location=/tls{{ end }}{{ end }}"
     resources: {{ include "troupe.jobResources" . }}
     volumeMounts:
     - {name: conf, mountPath: /conf}
@@ -31,7 +31,7 @@ spec:
     {{- if include "troupe.logins" . }}
     - {name: logins, mountPath: /logins}
     {{- end }}
-    {{- if not .Values.tls.plain }}
+    {{- if not (include "troupe.plain" .) }}
     - {name: tls, mountPath: /tls}
     {{- end }}
   volumes:
@@ -41,7 +41,7 @@ spec:
   {{- if include "troupe.logins" . }}
   - {{- include "troupe.loginsVolume" . | nindent 4 }}
   {{- end }}
-  {{- if not .Values.tls.plain }}
+  {{- if not (include "troupe.plain" .) }}
   - name: tls
     secret: {secretName: {{ .Values.tls.secret }}, defaultMode: 0440}
   {{- end }}
