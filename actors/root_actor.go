@@ -68,7 +68,7 @@ func (r *root) Receive(c actor.Context) {
 		r.serving, r.readOnly = &replica.Serving{Tree: m.Tree, Role: m.Role}, true
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Service: connection.ServeReadOnly})
 	case *role.TurnAwayClients:
-		c.Send(r.gatewayPID, &gateway.TurnAway{})
+		c.Send(r.gatewayPID, &gateway.TurnAway{OnlyNew: m.OnlyNew})
 	case *role.CutOff:
 		c.Send(r.gatewayPID, &gateway.CutOff{IsCutOff: m.IsCutOff})
 	case *replica.Suspended:

@@ -21,6 +21,7 @@
 //   - restore: whether a server that was restored from a backup may work with another
 //   - sessions: the session table, and which connection owns each session
 //   - expiry: when sessions expire
+//   - sequence: when a sequential create is refused, because its counter would wrap
 //   - fair: how a server's capacity is divided between clients
 //   - apache: replicating from a running Apache ZooKeeper ensemble, for live migration
 //

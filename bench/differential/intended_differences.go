@@ -60,6 +60,12 @@ var IntendedDifferences = []IntendedDifference{
 		TroupePattern: regexp.MustCompile(`^[ab] closed$`),
 	},
 	{
+		Name:          "Resuming a session with a longer timeout consumes a zxid",
+		StepPattern:   regexp.MustCompile(`^longer connect session=longer `),
+		ApachePattern: regexp.MustCompile(`^longer connected [^\n]* timeout=90000 [^\n]*$`),
+		TroupePattern: regexp.MustCompile(`^longer connected [^\n]* timeout=90000 [^\n]*(\n\w+ ping ok @\d+)+$`),
+	},
+	{
 		Name:          "SASL authentication fails if SASL is not configured",
 		StepPattern:   regexp.MustCompile(`^a sasl "`),
 		ApachePattern: regexp.MustCompile(`^a sasl ok 0 bytes ffffffff$`),

@@ -19,6 +19,7 @@ func (n *node) apply(r *schema.Record) {
 		n.w.fail(NoPanicOrDecodeError, "%v: evaluating %v: %v", n, r.Zxid, out.Panic)
 	}
 	n.w.checkApplied(n, r, out)
+	n.reportCounters()
 	n.deliver()
 	for len(n.pendingDigests) > 0 && n.pendingDigests[0] <= r.Zxid {
 		z := n.pendingDigests[0]

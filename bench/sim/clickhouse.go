@@ -77,7 +77,9 @@ var anyStat = wire.Stat{Czxid: ^wire.Zxid(0), Mzxid: ^wire.Zxid(0), Pzxid: ^wire
 
 // isKeeperRecord reports whether a record holds a ClickHouse Keeper request. Every multi counts, because the simulated
 // clients use multis only for those requests.
-func isKeeperRecord(r *schema.Record) bool { return r.Op.OfKeeper() || r.Op == wire.OpMulti }
+func isKeeperRecord(r *schema.Record) bool {
+	return r.Op.OfKeeper() || r.Op == wire.OpMulti && r.Session != 0
+}
 
 // keeperModelOutcome is the reference model of a ClickHouse Keeper write. It returns the expected result and the subtree's new
 // value.

@@ -73,9 +73,10 @@ type client struct {
 	acceptsReadOnly bool           // accepts a read-only server
 	readOnly        bool           // the client is connected to a read-only server
 	session         wire.SessionID // 0 if it has none
-	lastZxidSeen    wire.Zxid      // the last zxid that the client has seen
-	xid             wire.Xid       // xid of the client's last request
-	counter         int            // makes values and paths unique
+	password        []byte
+	lastZxidSeen    wire.Zxid // the last zxid that the client has seen
+	xid             wire.Xid  // xid of the client's last request
+	counter         int       // makes values and paths unique
 
 	onlyServer    *node // nil if the client uses any server
 	onLoadWritten func()
@@ -162,7 +163,7 @@ func (c *client) connect(n *node) {
 			c.timeout *= 2
 		}
 	}
-	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: []byte{byte(c.id)}, LastZxidSeen: c.lastZxidSeen,
+	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: c.password, LastZxidSeen: c.lastZxidSeen,
 		ReadOnly: c.acceptsReadOnly, HasReadOnly: true}
 	c.connectedAt, c.lastHeard, c.open, c.hasSession = w.now, w.now, nil, false
 	c.tracef("connects to %d, session %v", n.id, c.session)
@@ -180,9 +181,11 @@ func (c *client) abandon() {
 	c.w.result.AbandonedConnections++
 }
 
-// onConnected handles the connect response. id is 0 if the session has expired.
-func (c *client) onConnected(id wire.SessionID, readOnly bool) {
-	c.readOnly = readOnly
+// onConnected handles the connect response. Its session is 0 if the session has expired.
+func (c *client) onConnected(r *wire.ConnectResponse) {
+	id := r.Session
+	c.readOnly = r.ReadOnly
+	c.password = r.Password
 	if id == 0 {
 		c.w.checkSessionExpired(c)
 		c.noteGivenUp()

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,6 +31,7 @@ type conn struct {
 	roleID          int                      // the role (leader or follower) that handles the connection's requests
 	sessionHandler  *sessions.Clients        // the session handler of the server's current leader or follower role
 	answeredAt      time.Duration            // for the checker: when the client was last sent anything
+	requestAt       time.Duration            // for the checker: when the last request arrived
 	earlierWrites   int                      // for the checker: the client's counter when it connected
 	leaderLostAt    time.Duration            // for the checker: when the server lost its leader, as far as the connection has been told
 	isInterrupted   bool                     // for the checker: no leader has taken the connection's writes since leaderLostAt
@@ -48,7 +50,7 @@ type conn struct {
 
 // newConn returns a client's connection to a server.
 func newConn(n *node, number watch.ConnID, c *client) *conn {
-	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}, earlierWrites: c.counter}
+	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: fmt.Append(nil, number), earlierWrites: c.counter}
 	k.Conn = connection.New(number, n.connLimits(), k)
 	k.SetLeader(sessions.LeaderInfo{})
 	if n.hasLeases() {
@@ -105,6 +107,9 @@ func (c *conn) onConnectRequest(q *wire.ConnectRequest) {
 		return
 	}
 	n.w.o.PlantedBug.alterConnectRequest(q)
+	if q.Session == 0 {
+		q.Password = c.password
+	}
 	n.conns = append(n.conns, c)
 	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.serviceLevel() == connection.ServeReadOnly
 	if n.serviceLevel() == connection.ServeNothing && n.elector != nil && origin.ClientShowsData(q.LastZxidSeen) {
@@ -121,6 +126,7 @@ func (c *conn) onRequest(f connection.Frame) {
 			c.node.w.history.onClientHeard(c.session, c.node)
 		}
 	}
+	c.requestAt = c.node.w.now
 	c.unread = append(c.unread, f)
 	if len(c.unread) == 1 {
 		c.schedule(new(time.Duration), c.node.w.randUpTo(maxActorDelay), c.read)
@@ -169,9 +175,6 @@ func (c *conn) performEffects(effects []connection.Effect) {
 		case *sessions.Touch:
 			n.touch(c.sessionHandler, f)
 		case *sessions.Admit:
-			if f.Session == 0 {
-				f.Password = c.password
-			}
 			n.admit(c.sessionHandler, f)
 		case *sessions.Submit:
 			c.noteForwarded(f.Requests)
@@ -182,7 +185,8 @@ func (c *conn) performEffects(effects []connection.Effect) {
 			}
 		case *wire.ConnectResponse:
 			if c.maySend() {
-				c.toClientDo(func() { c.client.onConnected(f.Session, f.ReadOnly) })
+				n.w.checkTimeoutIsLogged(f.Session, c.Timeout())
+				c.toClientDo(func() { c.client.onConnected(f) })
 			}
 		case connection.WaitForLeader:
 			c.schedule(new(time.Duration), f.Timeout, func() { c.performEffects(c.LeaderWaitElapsed(f.TimerID, nil)) })
@@ -237,6 +241,9 @@ func (c *conn) fromResponder(m any) {
 				return
 			}
 			for _, r := range m.Replies {
+				if r.Xid != wire.XidWatchEvent {
+					c.noteReply()
+				}
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
 			c.isInterrupted = c.isInterrupted && (!c.IsServing() || m.AnsweredWrites == 0)
@@ -287,7 +294,7 @@ func (c *conn) leaderFound(term int) {
 		if term == c.node.roleID {
 			c.sessionHandler = c.node.clients
 		}
-		c.performEffects(c.LeaderFound(nil))
+		c.performEffects(c.LeaderFound(c.clock(), nil))
 	})
 }
 
@@ -315,7 +322,7 @@ func (c *conn) closeSocket(end *connection.CloseReason) {
 	}
 	c.toClientDo(func() {
 		if needsRestart {
-			c.client.onConnected(0, false)
+			c.client.onConnected(&wire.ConnectResponse{})
 		}
 		c.client.onClosed(why)
 	})

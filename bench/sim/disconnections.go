@@ -10,12 +10,27 @@ import (
 
 // reviewClientWait disconnects the clients that wait for a leader, once the server has no hope of serving them soon.
 func (n *node) reviewClientWait() {
-	if n.clientWait.TurnsAway(n.machine, n.now()) {
+	turnsAway := n.clientWait.TurnsAway(n.machine, n.now())
+	refusesNew := n.clientWait.RefusesNewSessions(n.machine, n.servers(), n.now())
+	switch {
+	case turnsAway:
 		n.turnAwayClients()
+	case refusesNew:
+		n.expectsLeader = false
+		for _, c := range n.conns {
+			c.refuseNewSession()
+		}
+	}
+}
+
+func (c *conn) refuseNewSession() {
+	if !c.node.isStuck(gatewayPart, c.refuseNewSession) {
+		c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.RefuseNewSession(nil)) })
 	}
 }
 
 func (n *node) turnAwayClients() {
+	n.expectsLeader = false
 	for _, c := range n.conns {
 		c.turnAway()
 	}
@@ -37,6 +52,9 @@ const stuckServer connection.Reason = "the server is stuck"
 // checkDisconnection fails the run if the server closes the connection that a client with a session is using, outside the cases
 // that the manual lists.
 func (c *conn) checkDisconnection(why connection.Reason) {
+	if c.client.conn == c && c.client.session == 0 && why == connection.LostLeader && c.node.w.apache == nil {
+		c.node.w.fail(ClientsStayConnected, "%v disconnects client %d, which waits for a new session: %s", c.node, c.client.id, why)
+	}
 	if c.client.conn == c && c.client.hasSession && !c.mayDisconnect(why) {
 		c.node.w.fail(ClientsStayConnected, "%v disconnects client %d, whose timeout is %v: %s", c.node, c.client.id, c.Timeout(), why)
 	}

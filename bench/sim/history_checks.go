@@ -21,6 +21,7 @@ type globalHistory struct {
 	primaries           []primary
 	broadcast           map[uint64]broadcastOrigin // the origin of each broadcast record, by its hash
 	sessions            map[wire.SessionID]*sessionState
+	sessionByPassword   map[string]wire.SessionID
 	writes              map[wire.SessionID]*sessionWrites
 	epochProposers      map[wire.Epoch]string // the leader that proposed each epoch, by name
 	terms               map[wire.Epoch]string
@@ -35,7 +36,9 @@ type globalHistory struct {
 // sessionState is the checker's model of a global session. Its slices are indexed by server, and hold what each server
 // knew about the session while it was the leader.
 type sessionState struct {
-	timeout          time.Duration // the timeout with which the session was created
+	timeout          time.Duration // the timeout that the log has
+	firstTimeout     time.Duration // that with which the session was opened
+	believedUntil    time.Duration // until when the library of the newest connection believes in the session
 	alive            bool
 	createdAt        time.Duration
 	cxid             wire.Xid                           // cxid of the session's last committed write
@@ -58,6 +61,7 @@ func (w *world) newGlobalHistory(registers int) globalHistory {
 	c := globalHistory{broadcast: make(map[uint64]broadcastOrigin), sessions: make(map[wire.SessionID]*sessionState),
 		epochProposers: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), epochStarts: make(map[wire.Epoch]deliveredRecord),
 		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64][]wire.ServerID), rules: newRuleHistory()}
+	c.sessionByPassword = make(map[string]wire.SessionID)
 	c.writes = make(map[wire.SessionID]*sessionWrites)
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
@@ -133,17 +137,22 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 		w.checkKeeperWrite(r, out)
 	}
 	w.checkDisconnected(r)
+	w.checkSequenceNumber(out)
 	w.checkWrittenOnce(r, out)
 	l := w.history.sessions[r.Session]
 	switch {
 	case r.Flags&schema.FlagLocalSession != 0:
 		w.locals.onCommitted(w, r, out)
+	case r.Op == wire.OpCreateSession && l != nil && l.alive && n.loggedTimeout(r.Session) > l.firstTimeout:
+		l.timeout = n.loggedTimeout(r.Session)
 	case r.Op == wire.OpCreateSession:
+		w.checkOneSessionPerRequest(n, r)
 		if l != nil && w.apache == nil { // in a takeover, the Apache ensemble may create a session that serves as a marker twice
 			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
 		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, createdAt: w.now,
+			firstTimeout:  n.loggedTimeout(r.Session),
 			timeoutByConn: make(map[schema.SessionGeneration]int32),
 			lastHeardAt:   make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1),
 			ownerGeneration: make([]schema.SessionGeneration, len(w.nodes)+1)}
@@ -185,7 +194,7 @@ func (c *globalHistory) onTimeoutsRestarted(n *node) {
 	}
 }
 
-// onLeaderElected resets a new leader's knowledge of each session to the timeout with which the session was created.
+// onLeaderElected resets a new leader's knowledge of each session to the timeout that the log has.
 func (c *globalHistory) onLeaderElected(n *node) {
 	for _, l := range c.sessions {
 		if l.previous == nil {
@@ -258,6 +267,9 @@ func (w *world) checkAttached(c *conn) {
 	if c.generation <= c.prevGeneration {
 		w.fail(RequestSemantics, "session %v: a connection has generation %x, want more than the earlier %x", c.session, c.generation, c.prevGeneration)
 	}
+	if c.generation > l.latestGeneration {
+		l.believedUntil = 0 // the client has given its earlier connections up
+	}
 	l.latestGeneration = max(l.latestGeneration, c.generation)
 	l.timeoutByConn[c.generation] = int32(c.Timeout() / time.Millisecond)
 }
@@ -267,6 +279,7 @@ func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
 	w.checkHolderWasTold(id)
+	w.checkNoLibraryBelieves(n, id)
 	w.checkExpiredWithQuorum(n, id)
 	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.lastHeardAt[n.slot] < l.granted[n.slot]*95/100 {
 		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v",

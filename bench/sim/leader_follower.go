@@ -140,6 +140,9 @@ func (n *node) perform(f zab.Effect) {
 		n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: f.Epoch, ensemble: f.ClusterID, markIntact: f.LogIntact})
 	case zab.Commit:
 		n.clients.OnCommitted(f.Records)
+		if n.sessions != nil {
+			n.sessions.Sequences.OnCommitted(f.Records)
+		}
 		for i := range f.Records {
 			if n.w.o.PlantedBug.alreadyApplied(n, &f.Records[i]) || n.w.o.PlantedBug.skipsRecord(n, &f.Records[i]) {
 				continue
@@ -247,6 +250,7 @@ func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	case *peermsg.SessionMovedNotice:
 		n.onSessionReply(q)
 		if echo := n.clients.Echo(q); echo != nil {
+			n.forwardTouches()
 			n.send(from, echo)
 		}
 	case *peermsg.Propose:

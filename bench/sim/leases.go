@@ -67,11 +67,9 @@ func (c *conn) maySend() bool {
 	return allowed
 }
 
-// isCoveredByLease reports whether the promise applies to a connection. A new leader does not know a timeout that was
-// changed when the session was resumed.
+// isCoveredByLease reports whether the promise applies to a connection.
 func (c *conn) isCoveredByLease() bool {
-	session := c.node.w.history.sessions[c.session]
-	return c.client.conn == c && session != nil && c.Timeout() == session.timeout
+	return c.client.conn == c && c.node.w.history.sessions[c.session] != nil
 }
 
 // checkDisconnected is called when a record is first committed. If it closes a session that has timed out, no running server

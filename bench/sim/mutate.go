@@ -203,19 +203,10 @@ func (m PlantedBug) verifyLeadership(n *node, t *sessions.PendingRequest) {
 // alterResumeReply lets a planted bug alter the leader's reply to a session resumption. Session 0 in the reply means that there
 // is no such session.
 func (m PlantedBug) alterResumeReply(n *node, id wire.SessionID, f sessions.Effect) {
-	if a, ok := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); ok && m == ResumeEndedSessions && a.Session == 0 {
+	send, _ := f.(sessions.Send)
+	if a, ok := send.Message.(*peermsg.OpenSessionReply); ok && m == ResumeEndedSessions && a.Session == 0 {
 		a.Session, a.Generation = id, schema.SessionGeneration(n.leader.Epoch())<<32+1<<31
 	}
-}
-
-// alterAttachedSessions lets a planted bug alter the list of connections that a server reports to a leader.
-func (m PlantedBug) alterAttachedSessions(all []peermsg.AttachedSession) []peermsg.AttachedSession {
-	for i := range all {
-		if m == ForgetResumedTimeouts {
-			all[i].Timeout = 0
-		}
-	}
-	return all
 }
 
 // onSessionAnswer is called with each of the leader's answers to a session request. The planted bug ReuseStaleSyncReply stores
@@ -232,6 +223,10 @@ func (m PlantedBug) onSessionAnswer(n *node, a sessions.Answer) {
 // alterConnEffect lets a planted bug observe or alter each effect of a connection before it is performed.
 func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 	switch f := f.(type) {
+	case *sessions.Admit:
+		if m == ForgetResumedTimeouts && f.Session != 0 && !f.PasswordUnverified {
+			f.Password = nil
+		}
 	case *responder.Sync:
 		if z, again := c.node.earlierSyncReplies[f]; again && m == ReuseStaleSyncReply {
 			c.node.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})
@@ -267,6 +262,9 @@ func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
 
 // alterDelivery lets a planted bug alter a message from the tree's request processor to a connection.
 func (m PlantedBug) alterDelivery(c *conn, what any) {
+	if v, ok := what.(*responder.ConnectResult); ok && m == ForgetCreatedSessions {
+		v.Created = responder.CreatedSession{}
+	}
 	if w, ok := what.(*responder.Deliver); ok {
 		if m == WatchEventAfterReply {
 			w.Replies = eventsLast(w.Replies)

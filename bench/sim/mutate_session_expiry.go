@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"troupe/wire"
@@ -14,6 +16,8 @@ func (m PlantedBug) expireSessions(n *node) []wire.SessionID {
 	switch m {
 	case ExpireSessionsAfterPause:
 		return n.expiredInSmallSteps()
+	case ExpireWithoutEcho:
+		return append(n.sessions.Tick(n.now()), n.expireOverdue()...)
 	case RestartTimeoutsAfterPause:
 		if n.lastSessionTick < n.now()-time.Second {
 			n.tree.Sessions(func(id wire.SessionID, _ schema.Session, _ int) { n.sessions.Touch(id, n.now()) })
@@ -21,6 +25,20 @@ func (m PlantedBug) expireSessions(n *node) []wire.SessionID {
 		n.lastSessionTick = n.now()
 	}
 	return n.sessions.Tick(n.now())
+}
+
+// expireOverdue expires the sessions whose timeouts have ended.
+func (n *node) expireOverdue() (over []wire.SessionID) {
+	if !n.leader.QuorumIsServing() || n.leader.HasSilentLearner() {
+		return nil
+	}
+	millisLeft := n.sessions.ExpiryTimes(n.now(), 0)
+	for _, id := range slices.Sorted(maps.Keys(millisLeft)) {
+		if millisLeft[id] == 0 {
+			over = append(over, n.sessions.Expire(id, 0, 0)...)
+		}
+	}
+	return over
 }
 
 // expiredInSmallSteps replays the ticks that a paused server has missed, so that its session tracker does not detect

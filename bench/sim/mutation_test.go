@@ -67,6 +67,7 @@ var detectedBy = map[PlantedBug]Options{
 	DisconnectWriters:             {Scenario: Interruptions},
 	CloseLinksWithoutQuorum:       {Seed: 1, Scenario: Silences},
 	KeepSilentLeader:              {Seed: 2, Scenario: Silences},
+	LetCountersWrap:               {Scenario: ExhaustedCounters},
 	ExpireSessionsWithoutQuorum:   {Scenario: Silences},
 	VoteBeforeWALFlush:            {Seed: 1, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 158, Scenario: SelfManagedScaling},
@@ -168,6 +169,7 @@ var scenarioFor = map[PlantedBug]Scenario{
 	CloseLinksWithoutQuorum:       Silences,
 	KeepSilentLeader:              Silences,
 	ExpireSessionsWithoutQuorum:   Silences,
+	LetCountersWrap:               ExhaustedCounters,
 	ReplaceAnySlowLeader:          EqualLinks,
 	ElectSlowVoters:               SlowVoters,
 }

@@ -70,6 +70,7 @@ type node struct {
 
 	roleID         int // incremented with each role; events for an earlier role are dropped
 	roleBeganAt    time.Duration
+	expectsLeader  bool // new sessions wait for the next leader
 	clientWait     lifecycle.ClientWait
 	freezes        connection.FreezeMeter
 	leaderID       wire.ServerID
@@ -228,6 +229,7 @@ func (n *node) startProcess() {
 	n.elector = election.New(n.id, n.servers())
 	n.streams = make(map[wire.ServerID]*stream)
 	n.machine = lifecycle.New(n.options())
+	n.expectsLeader = false
 	n.clientWait = lifecycle.ClientWait{PeerTimeout: n.w.params.peerTimeout}
 	n.freezes = connection.FreezeMeter{Limits: n.connLimits()}
 	n.startLinkWatch()

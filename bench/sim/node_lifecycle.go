@@ -178,7 +178,7 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 		n.joinAttempt = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
 		n.follower = zab.NewFollower(zab.FollowerOptions{Self: n.id, Leader: who, Voter: n.servers().IsVoter(n.id), LeaderListed: n.listedRuleOf(n.streams[who]),
 			JoinID: n.joinAttempt, InitTimeout: initTimeout},
-			n.position(), n.w.o.PlantedBug.alterAttachedSessions(sortBySession(n.responder.Sessions().AttachedSessions)))
+			n.position(), sortBySession(n.responder.Sessions().AttachedSessions))
 	}
 	n.clients = sessions.NewClients(n.joinAttempt, n.localSessions != nil)
 	n.stepRole(zab.Start{Now: n.now()})
@@ -234,6 +234,7 @@ func (n *node) endRole(o zab.RoleEnded) {
 // Suspend implements lifecycle.Host. Clients stay connected, and their connections learn that the leader is lost.
 func (n *node) Suspend() {
 	frozenFor := n.freezes.Take(n.clock())
+	n.expectsLeader = n.serving
 	for _, c := range n.conns {
 		if n.serving && !c.readOnly {
 			c.leaderLost(frozenFor)

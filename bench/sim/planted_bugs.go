@@ -111,6 +111,9 @@ const (
 	CloseLinksWithoutQuorum
 	KeepSilentLeader
 	ExpireSessionsWithoutQuorum
+	LetCountersWrap
+	ExpireWithoutEcho
+	ForgetCreatedSessions
 	NumPlantedBugs // the number of mutations
 )
 
@@ -160,6 +163,9 @@ var bugDescriptions = [NumPlantedBugs]string{
 	// Bugs with silent links.
 	CloseLinksWithoutQuorum:     "a server that hears no quorum closes its silent links after peerTimeout",
 	KeepSilentLeader:            "a follower waits for its silent leader, although it hears a quorum",
+	LetCountersWrap:             "the leader proposes sequential creates whose counter is used up",
+	ExpireWithoutEcho:           "the leader expires a session after its timeout, although its server may have gone on answering",
+	ForgetCreatedSessions:       "a connection opens a second session, although a lost leader has created the first",
 	ExpireSessionsWithoutQuorum: "a leader that hears no quorum expires sessions",
 
 	// Bugs in hierarchical quorums and cluster versions.
@@ -210,7 +216,7 @@ var bugDescriptions = [NumPlantedBugs]string{
 	RestartTimeoutsAfterPause: "a leader restarts all session timeouts after each pause",
 	ResumeWithoutQuorumCheck:  "a server resumes sessions although there may be a newer leader, which has moved or ended them",
 	ResumeEndedSessions:       "a client can resume a session that has ended",
-	ForgetResumedTimeouts:     "a new leader does not learn the timeouts that clients negotiated when they resumed their sessions",
+	ForgetResumedTimeouts:     "the longer timeout of a resumed session is not logged",
 	ServeMovedSession:         "a server keeps serving a connection whose session has moved to another connection",
 	ForgetLocalSessions:       "a server without a leader forgets the local sessions of its clients",
 

@@ -18,6 +18,8 @@ func (n *node) serviceLevel() connection.ServiceLevel {
 		return connection.ServeAll
 	case n.reader != nil:
 		return connection.ServeReadOnly
+	case n.expectsLeader:
+		return connection.ServeSoon
 	}
 	return connection.ServeNothing
 }
@@ -75,9 +77,6 @@ func (c *conn) serveReadOnly(f connection.Effect) {
 	}
 	switch f := f.(type) {
 	case *sessions.Admit:
-		if f.Session == 0 {
-			f.Password = c.password
-		}
 		a := n.reader.Admit(f, n.now())
 		if at, ok := a.(sessions.Attach); ok {
 			n.w.readers[at.Session] = !n.isLocal(at.Session)

@@ -64,6 +64,7 @@ const (
 	DeposedMinority                     // like DeposedLeader, but learners that are no quorum stay with the leader
 	Interruptions                       // short faults, one after another, which clients must not notice
 	Silences                            // some or all servers exchange no packets for a while
+	ExhaustedCounters                   // sequence counters reach their end
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -229,6 +230,8 @@ func (s Scenario) planAccident(w *world) {
 		w.planInterruptions()
 	case Silences:
 		w.planSilences()
+	case ExhaustedCounters:
+		w.planExhaustedCounters()
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:

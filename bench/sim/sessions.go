@@ -23,8 +23,8 @@ func (n *node) startSessionTracking(e wire.Epoch) {
 	}
 	here := n.responder.Sessions()
 	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions,
-		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(sortBySession(here.AttachedSessions)), TickInterval: tickInterval, WallMillis: n.wall(),
-		Previous: n.deadlines, Outage: n.now() - n.ledUntil}
+		AttachedSessions: sortBySession(here.AttachedSessions), TickInterval: tickInterval, WallMillis: n.wall(),
+		HighCounters: here.HighCounters, Previous: n.deadlines, Outage: n.now() - n.ledUntil}
 	n.lastSessionTick = n.now()
 	n.wasEstablished = true
 	if leadsAgain := n.ledEpoch != 0 && e == n.ledEpoch+1; leadsAgain {
@@ -80,6 +80,8 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 		switch f := f.(type) {
 		case sessions.Propose:
 			n.order(f.Requests)
+		case sessions.Expire:
+			n.closeExpired(f.Sessions)
 		case sessions.VerifyLeader:
 			n.w.o.PlantedBug.verifyLeadership(n, f.PendingRequest)
 		case sessions.Send:
@@ -146,6 +148,9 @@ func (n *node) order(requests []schema.Record) {
 			n.closesProposed[requests[i].Session] = true
 		}
 	}
+	if n.sessions != nil && n.w.o.PlantedBug != LetCountersWrap {
+		n.sessions.Sequences.Filter(requests)
+	}
 	n.stepRole(zab.Submit{Requests: n.w.o.PlantedBug.alterWrites(requests), NowMillis: n.wall()})
 }
 
@@ -156,21 +161,31 @@ func (n *node) tickSessions() {
 	if n.leader != nil {
 		n.performSessionEffects(n.sessions.ReleaseOverdueResumptions(n.now()))
 		n.w.checkOverdue(n)
-		over := n.w.o.PlantedBug.expireSessions(n)
-		for _, id := range over {
-			n.w.checkExpired(n, id)
-		}
-		if len(over) > 0 {
-			n.order(sessions.CloseSessionRecords(over))
-		}
+		n.closeExpired(n.w.o.PlantedBug.expireSessions(n))
+	}
+	if n.leader != nil {
+		n.performSessionEffects(n.sessions.RequestEchoes(n.now()))
 	}
 	if n.follower != nil && n.serving {
-		if m := n.clients.TakeTouchedSessions(); m != nil {
-			n.send(n.leaderID, m)
-		}
+		n.forwardTouches()
 	}
 	if n.serving {
 		n.renewLeases()
+	}
+}
+
+func (n *node) closeExpired(ids []wire.SessionID) {
+	for _, id := range ids {
+		n.w.checkExpired(n, id)
+	}
+	if len(ids) > 0 {
+		n.order(sessions.CloseSessionRecords(ids))
+	}
+}
+
+func (n *node) forwardTouches() {
+	if m := n.clients.TakeTouchedSessions(); m != nil {
+		n.send(n.leaderID, m)
 	}
 }
 
@@ -192,7 +207,8 @@ func (n *node) touch(by *sessions.Clients, t *sessions.Touch) {
 // noteResumed tells the checker of a resumption whose reply the leader may hold back.
 func (n *node) noteResumed(id wire.SessionID, effects []sessions.Effect) {
 	for _, f := range effects {
-		if notice, ok := f.(sessions.Send).Message.(*peermsg.SessionMovedNotice); ok {
+		send, _ := f.(sessions.Send)
+		if notice, ok := send.Message.(*peermsg.SessionMovedNotice); ok {
 			n.w.checkAdmitted(n, &peermsg.OpenSessionReply{Session: id, Generation: notice.Generation})
 			n.touchSession(id)
 		}
@@ -214,6 +230,7 @@ func (n *node) syncPoint(f zab.SyncPoint) {
 
 // isRefusal reports whether f tells a server that its client's session has ended.
 func isRefusal(f sessions.Effect) bool {
-	reply, ok := f.(sessions.Send).Message.(*peermsg.OpenSessionReply)
+	send, _ := f.(sessions.Send)
+	reply, ok := send.Message.(*peermsg.OpenSessionReply)
 	return ok && reply.Session == 0
 }

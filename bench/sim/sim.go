@@ -62,6 +62,7 @@ type Result struct {
 	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
 	CutOffs                               int           // times that a server has kept its role without a quorum
 	SilencesOutlasted, Failovers          int           // silences that were checked to cause no election, and to cause one in time
+	RefusedSequentialCreates              int
 	Resubmissions                         ResubmissionCounts
 }
 

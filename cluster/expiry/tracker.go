@@ -6,6 +6,7 @@
 package expiry
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -19,14 +20,18 @@ type Tracker struct {
 	totalStall time.Duration // total time for which this server was stalled; it does not count against sessions
 	held       time.Duration // the part of totalStall that Hold has added since the last Tick
 	sessions   map[wire.SessionID]*entry
-	// Invariant: each tracked session is in exactly one bucket, and no bucket is below next.
+	// Invariant: each tracked session is in exactly one bucket, and no bucket but overdue is below next.
 	buckets         map[int64]map[wire.SessionID]struct{}
 	next            int64 // the next bucket whose sessions expire
 	lastTickSkipped bool  // the last tick was late, and expired no session
 }
 
+// overdue is the bucket of the sessions whose timeouts have ended, and which are still tracked.
+const overdue = -2
+
 type entry struct {
 	timeout          time.Duration
+	activeAt         time.Duration // the last Add or Touch; stalls do not move it
 	bucket           int64
 	restartedByStall bool // a stall restarted the timeout, and the client has been silent since
 }
@@ -50,6 +55,7 @@ func (t *Tracker) Add(id wire.SessionID, timeout, now time.Duration) {
 		t.sessions[id] = e
 	}
 	e.timeout = timeout
+	e.activeAt = now
 	e.restartedByStall = false
 	t.assignBucket(id, e, now-t.totalStall)
 }
@@ -60,6 +66,7 @@ func (t *Tracker) Touch(id wire.SessionID, now time.Duration) bool {
 	if e == nil {
 		return false
 	}
+	e.activeAt = now
 	e.restartedByStall = false
 	t.assignBucket(id, e, now-t.totalStall)
 	return true
@@ -67,7 +74,10 @@ func (t *Tracker) Touch(id wire.SessionID, now time.Duration) bool {
 
 // assignBucket puts a session into the bucket in which its timeout ends.
 func (t *Tracker) assignBucket(id wire.SessionID, e *entry, now time.Duration) {
-	b := max(t.bucketAt(now+e.timeout), t.next)
+	t.moveToBucket(id, e, max(t.bucketAt(now+e.timeout), t.next))
+}
+
+func (t *Tracker) moveToBucket(id wire.SessionID, e *entry, b int64) {
 	if b == e.bucket {
 		return
 	}
@@ -116,7 +126,9 @@ func (e *entry) isRestartedBy(stall time.Duration) bool {
 
 // Remainder is what is left of a session's timeout. The zero value is that of an expired session.
 type Remainder struct {
+	isTracked        bool
 	left             time.Duration
+	silence          time.Duration // since the last activity, stalls included
 	restartedByStall bool
 }
 
@@ -126,13 +138,24 @@ func (t *Tracker) LastTick() time.Duration { return t.now - t.held }
 // Remainder returns what was left of a tracked session's timeout at the last Tick.
 func (t *Tracker) Remainder(id wire.SessionID) Remainder {
 	e := t.sessions[id]
-	return Remainder{left: time.Duration(e.bucket)*t.tick + t.totalStall - t.now, restartedByStall: e.restartedByStall}
+	return Remainder{isTracked: true, left: t.timeLeft(e, t.now), silence: t.LastTick() - e.activeAt, restartedByStall: e.restartedByStall}
+}
+
+func (t *Tracker) timeLeft(e *entry, now time.Duration) time.Duration {
+	if e.bucket == overdue {
+		return 0
+	}
+	return time.Duration(e.bucket)*t.tick + t.totalStall - now
 }
 
 // Continue shortens the timeout of a session that was just added to its remainder in another Tracker. The time between the two
 // counts as a stall.
 func (t *Tracker) Continue(id wire.SessionID, r Remainder, stall, now time.Duration) {
 	e := t.sessions[id]
+	e.activeAt = now - stall - r.silence
+	if !r.isTracked {
+		e.activeAt = math.MinInt64 / 2 // nothing may delay an expiry that has been decided
+	}
 	e.restartedByStall = r.restartedByStall
 	if stall > longPause && e.isRestartedBy(stall) {
 		e.restartedByStall = true
@@ -150,10 +173,19 @@ func (t *Tracker) Hold(now time.Duration) {
 	t.totalStall += elapsed
 }
 
-// Tick advances the clock, and removes and returns the expired sessions. If it is called more than one tick late, this
-// server was stalled, and the delay does not count against sessions. If it is more than a quarter tick late, it expires
-// nothing, so that queued heartbeats are handled first; but it never skips twice in a row.
+// Tick is like MarkOverdue, but removes and returns the overdue sessions.
 func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
+	t.MarkOverdue(now)
+	return t.TakeOverdue(always)
+}
+
+func always(wire.SessionID, time.Duration) bool { return true }
+
+// MarkOverdue advances the clock. The sessions whose timeouts end become overdue, until they are touched or taken.
+//
+// If it is called more than one tick late, this server was stalled, and the delay does not count against sessions. If it is
+// more than a quarter tick late, it marks nothing, so that queued heartbeats are handled first; but it never skips twice in a row.
+func (t *Tracker) MarkOverdue(now time.Duration) {
 	late := now - t.now - t.tick
 	t.now = max(now, t.now)
 	if late > t.tick {
@@ -170,17 +202,31 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 		}
 	}
 	t.lastTickSkipped = late > t.tick/4 && !t.lastTickSkipped
-	if t.lastTickSkipped {
-		return nil
+	if !t.lastTickSkipped {
+		t.markOverdueUntil(t.now - t.totalStall)
 	}
-	return t.expire(t.now - t.totalStall)
+}
+
+// HasOverdue reports whether any session is overdue.
+func (t *Tracker) HasOverdue() bool { return len(t.buckets[overdue]) > 0 }
+
+// TakeOverdue removes and returns the overdue sessions that pass a test, which also gets the time of their last activity.
+func (t *Tracker) TakeOverdue(expires func(id wire.SessionID, activeAt time.Duration) bool) (expired []wire.SessionID) {
+	for id := range t.buckets[overdue] {
+		if expires(id, t.sessions[id].activeAt) {
+			expired = append(expired, id)
+			t.Remove(id)
+		}
+	}
+	slices.Sort(expired) // keeps simulations deterministic
+	return expired
 }
 
 // EachTimeToExpiry calls f for every session, in no particular order, with the time until it expires if its client stays
 // silent.
 func (t *Tracker) EachTimeToExpiry(now time.Duration, f func(id wire.SessionID, left time.Duration)) {
 	for id, e := range t.sessions {
-		f(id, time.Duration(e.bucket)*t.tick+t.totalStall-now)
+		f(id, t.timeLeft(e, now))
 	}
 }
 
@@ -188,19 +234,18 @@ func (t *Tracker) EachTimeToExpiry(now time.Duration, f func(id wire.SessionID, 
 // expired, or would expire within grace.
 func (t *Tracker) Advance(by, grace time.Duration) []wire.SessionID {
 	t.totalStall -= by
-	return t.expire(t.now - t.totalStall + grace)
+	for _, e := range t.sessions {
+		e.activeAt -= by
+	}
+	t.markOverdueUntil(t.now - t.totalStall + grace)
+	return t.TakeOverdue(always)
 }
 
-// expire removes and returns the sessions whose timeouts end at or before until.
-func (t *Tracker) expire(until time.Duration) []wire.SessionID {
-	var expired []wire.SessionID
+// markOverdueUntil marks the sessions whose timeouts end at or before until.
+func (t *Tracker) markOverdueUntil(until time.Duration) {
 	for last := int64(until / t.tick); t.next <= last; t.next++ {
 		for id := range t.buckets[t.next] {
-			expired = append(expired, id)
-			delete(t.sessions, id)
+			t.moveToBucket(id, t.sessions[id], overdue)
 		}
-		delete(t.buckets, t.next)
 	}
-	slices.Sort(expired) // keeps simulations deterministic
-	return expired
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -65,6 +66,48 @@ func TestClientWait_EndsEarlyOnlyIfTheServerCannotRejoin(t *testing.T) {
 		})
 		if got != c.want {
 			t.Errorf("%s: the clients are turned away after %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestClientWait_NewSessionsWaitOnlyWithAProspectOfALeader(t *testing.T) {
+	const s, lostAt = time.Second, 20 * time.Second
+	type peers = map[wire.ServerID]*peermsg.Notification
+	empty := &peermsg.Notification{State: peermsg.Looking}
+	empty.LostLog = true
+	for name, c := range map[string]struct {
+		peers                peers
+		cutOffFor, frozenFor time.Duration
+		want                 time.Duration
+	}{
+		"the others are down":           {want: 0},
+		"an election is possible":       {peers: peers{2: {State: peermsg.Looking}}, want: 10 * s},
+		"the other voter is empty":      {peers: peers{2: empty}, want: 0},
+		"the leader is unreachable":     {peers: peers{2: {State: peermsg.Following, Leader: 3}}, want: s},
+		"a partition has ended":         {cutOffFor: 3 * s, want: 3 * s},
+		"a partition outlasts the role": {cutOffFor: 9 * s, want: 0},
+		"the server was frozen":         {frozenFor: 3 * s, want: 3 * s},
+	} {
+		m := New(Options{Self: 1, ProbeInterval: s})
+		m.Elected(0, 3)
+		m.OnRoleServing()
+		w := ClientWait{PeerTimeout: s, MaxWait: 10 * s}
+		refuses := func(now time.Duration) bool {
+			w.TurnsAway(m, now)
+			return w.RefusesNewSessions(m, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, now)
+		}
+		for now := time.Duration(0); now < lostAt-c.frozenFor; now += s / 4 {
+			m.silence.IsCutOff = now >= lostAt-c.cutOffFor
+			refuses(now)
+		}
+		m.RoleEnded(zab.RoleEnded{})
+		m.peers = c.peers
+		now := lostAt
+		for now < time.Minute && !refuses(now) {
+			now += s / 4
+		}
+		if now-lostAt != c.want {
+			t.Errorf("%s: new sessions wait for %v, want %v", name, now-lostAt, c.want)
 		}
 	}
 }

@@ -22,10 +22,10 @@ type Deadlines struct {
 }
 
 type deadline struct {
-	id            wire.SessionID
-	timeoutMillis int32
-	generation    schema.SessionGeneration
-	remainder     expiry.Remainder
+	id         wire.SessionID
+	client     clientState
+	generation schema.SessionGeneration
+	remainder  expiry.Remainder
 }
 
 // Deadlines returns what the server's next leadership may continue with, or nil.
@@ -39,7 +39,7 @@ func (l *Leader) Deadlines(now time.Duration) *Deadlines {
 		d.sessions = append(d.sessions, e.deadline)
 	}
 	for id, a := range t.attachments {
-		d.sessions = append(d.sessions, deadline{id: id, timeoutMillis: a.timeoutMillis, generation: t.generations[id], remainder: t.tracker.Remainder(id)})
+		d.sessions = append(d.sessions, deadline{id: id, client: a.clientState, generation: t.generations[id], remainder: t.tracker.Remainder(id)})
 	}
 	return d
 }
@@ -62,7 +62,8 @@ func (t *Table) rememberExpiries(ids []wire.SessionID, now time.Duration) {
 	}
 	for _, id := range ids {
 		e := t.justExpired[id]
-		t.recentExpiries = append(t.recentExpiries, recentExpiry{deadline{id: id, timeoutMillis: int32(e.Timeout.Milliseconds()), generation: e.Generation}, now})
+		client := clientState{timeoutMillis: int32(e.Timeout.Milliseconds()), host: wire.Nobody}
+		t.recentExpiries = append(t.recentExpiries, recentExpiry{deadline{id: id, client: client, generation: e.Generation}, now})
 	}
 }
 
@@ -74,7 +75,8 @@ func (t *Table) inherit(d *Deadlines, outage, now time.Duration) {
 	}
 	for _, s := range d.sessions {
 		if t.tracker.Has(s.id) {
-			t.track(s.id, s.timeoutMillis, now)
+			t.restartTimeout(s.id, s.client.timeoutMillis, now)
+			t.attachments[s.id] = attachment{clientState: s.client}
 			t.generations[s.id] = s.generation
 			t.tracker.Continue(s.id, s.remainder, d.sinceTick+outage, now)
 		}

@@ -11,8 +11,10 @@ import (
 // quorumOfOne is a leader's view of an ensemble without learners.
 type quorumOfOne struct{ Learners }
 
-func (quorumOfOne) QuorumIsServing() bool  { return true }
-func (quorumOfOne) HasSilentLearner() bool { return false }
+func (quorumOfOne) QuorumIsServing() bool                           { return true }
+func (quorumOfOne) HasSilentLearner() bool                          { return false }
+func (quorumOfOne) HasAbsentMember() bool                           { return false }
+func (quorumOfOne) Each(func(wire.ServerID, peermsg.JoinAttemptID)) {}
 
 // silentLinks is a leader's view of learners whose links are silent while the flag is set.
 type silentLinks struct {
@@ -62,6 +64,8 @@ func TestDeadlines_ContinueOnlyIfNoOtherServerCanHaveLed(t *testing.T) {
 		want    time.Duration
 	}{
 		"short outages do not count, and restart nothing": {want: whole,
+			periods: []leadership{{epoch: 1, lasts: 4 * s}, {epoch: 2, outage: 2 * s, lasts: 4 * s}, {epoch: 3, outage: 9 * s, lasts: 60 * s}}},
+		"the client may have had a reply during the last outage": {want: 50*s - 11*s,
 			periods: []leadership{{epoch: 1, lasts: 12 * s}, {epoch: 2, outage: 2 * s, lasts: 12 * s}, {epoch: 3, outage: 9 * s, lasts: 60 * s}}},
 		"a touch is kept": {want: 10*s + whole,
 			periods: []leadership{{epoch: 1, lasts: 12 * s, touchAt: 10 * s}, {epoch: 2, outage: 2 * s, lasts: 60 * s}}},

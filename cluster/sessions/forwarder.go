@@ -25,9 +25,11 @@ type Forwarder struct {
 type Admit struct {
 	Conn          uint64
 	Session       wire.SessionID
-	TimeoutMillis int32     // session timeout, in milliseconds
-	Password      []byte    // the password for a new session, or the unverified one that the client has sent
-	Auth          []wire.ID // the client's identities
+	TimeoutMillis int32 // session timeout, in milliseconds
+	// Password is the password for a new session, or the unverified one that the client has sent. The verified password of a
+	// global session asks the leader to log a longer timeout.
+	Password []byte
+	Auth     []wire.ID // the client's identities
 	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a
 	// local session.
 	PasswordUnverified bool
@@ -60,7 +62,8 @@ type Answer interface{ answer() }
 
 // The answers to session requests.
 type (
-	// Attach attaches a connection to its session. If IsNew is set, the record that creates the session follows.
+	// Attach attaches a connection to its session. If IsNew is set, a record follows that creates the session, or
+	// gives it a longer timeout.
 	Attach struct {
 		*Admit
 		Session       wire.SessionID

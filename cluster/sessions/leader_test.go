@@ -22,7 +22,8 @@ func (l learners) IsServing(id wire.ServerID, join peermsg.JoinAttemptID) bool {
 }
 func (l learners) QuorumIsServing() bool { return l.backed }
 
-func (learners) HasSilentLearner() bool { return false }
+func (learners) HasSilentLearner() bool  { return false }
+func (l learners) HasAbsentMember() bool { return len(l.joins) < 2 }
 func (l learners) Each(f func(wire.ServerID, peermsg.JoinAttemptID)) {
 	for id := range wire.ServerID(10) {
 		if join := l.joins[id]; join != 0 {

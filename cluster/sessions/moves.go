@@ -24,6 +24,9 @@ type heldResumption struct {
 	reply    *peermsg.OpenSessionReply
 	previous attachment
 	until    time.Duration
+	// longerTimeout is set if the connection gets a longer timeout than the log has. Later leaders must know it, so the session
+	// is created again, which keeps its ephemerals, and the client is answered only then.
+	longerTimeout *wire.CreateSession
 }
 
 // maxHold returns how long a reply may wait for an echo. The echo only saves a zxid, and the client has often left its server
@@ -58,7 +61,12 @@ func (l *Leader) release(h heldResumption, isSole bool, effects []Effect) []Effe
 		l.table.markSole(r.Session, r.Generation)
 		effects = append(effects, Send{h.to, &peermsg.SessionMovedNotice{JoinAttemptID: r.JoinAttemptID, Generation: r.Generation}})
 	}
-	return append(effects, Send{h.to, r})
+	r.IsNew = r.Session != 0 && h.longerTimeout != nil
+	effects = append(effects, Send{h.to, r})
+	if r.IsNew {
+		effects = append(effects, proposeSession(r, h.longerTimeout))
+	}
+	return effects
 }
 
 // releaseIf sends the held replies that match.
@@ -78,9 +86,12 @@ func (l *Leader) releaseIf(matches func(heldResumption) bool, isSole bool, effec
 }
 
 // onEcho handles a learner's confirmation of a SessionMovedNotice.
-func (l *Leader) onEcho(from wire.ServerID, m *peermsg.SessionMovedNotice, effects []Effect) []Effect {
+func (l *Leader) onEcho(from wire.ServerID, m *peermsg.SessionMovedNotice, now time.Duration, effects []Effect) []Effect {
 	if m.Session == 0 {
 		l.echoes[from] = m.JoinAttemptID
+		if m.Generation == 0 {
+			return l.onRequestedEcho(from, m.JoinAttemptID, now, effects)
+		}
 		return effects
 	}
 	return l.releaseIf(func(h heldResumption) bool {

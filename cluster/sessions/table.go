@@ -67,9 +67,13 @@ func (t *Table) EnterEpoch(e wire.Epoch) {
 }
 
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
+	t.restartTimeout(id, ms, now)
+	t.attachments[id] = attachment{clientState: clientState{timeoutMillis: ms, host: wire.Nobody}}
+}
+
+func (t *Table) restartTimeout(id wire.SessionID, ms int32, now time.Duration) {
 	timeout := time.Duration(ms) * time.Millisecond
 	t.tracker.Add(id, timeout+t.slack(timeout), now)
-	t.attachments[id] = attachment{timeoutMillis: ms}
 }
 
 // RegisterConnection records a connection that a server already has. If a newer connection owns the session, it returns
@@ -85,7 +89,12 @@ func (t *Table) RegisterConnection(a peermsg.AttachedSession, now time.Duration)
 	}
 	t.generations[a.Session] = a.Generation
 	if a.Timeout > 0 {
-		t.track(a.Session, a.Timeout, now)
+		// A later connection, at a server that has not joined, may have been given the longer timeout.
+		longest := max(a.Timeout, t.attachments[a.Session].timeoutMillis)
+		t.track(a.Session, longest, now)
+		if a.Timeout < longest {
+			t.attachments[a.Session] = attachment{clientState: clientState{timeoutMillis: longest, reportedMillis: a.Timeout, host: wire.Nobody}}
+		}
 	}
 	return a.Generation, true
 }

@@ -66,7 +66,9 @@ type (
 	// CutOff reports that the server goes on serving although it hears no quorum, or that it hears one again.
 	CutOff struct{ IsCutOff bool }
 	// TurnAway closes the connections that wait for a leader, because this server will not serve them soon.
-	TurnAway struct{}
+	TurnAway struct {
+		OnlyNew bool // only those that wait for a new session
+	}
 	// StopServing closes all connections because the tree has stopped. ShuttingDown is set if the server is shutting down.
 	StopServing struct{ ShuttingDown bool }
 	// Ping is the liveness probe. While serving, the tree actor answers it, so that a hung tree is detected.
@@ -111,17 +113,18 @@ type Options struct {
 
 // Gateway is the actor that accepts clients.
 type Gateway struct {
-	o         Options
-	limits    *connLimits
-	silent    silentConns
-	listeners []net.Listener
-	serve     *Serve // nil while the server does not serve
-	settings  *session.Settings
-	props     *actor.Props     // shared by all session actors
-	spawning  *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
-	next      watch.ConnID
-	overflow  overflowQueue
-	sessions  map[string]*client // connections by the id of their actor's PID
+	o             Options
+	limits        *connLimits
+	silent        silentConns
+	listeners     []net.Listener
+	serve         *Serve // nil while the server does not serve
+	expectsLeader bool   // the server has lost its leader, and new sessions wait for the next one
+	settings      *session.Settings
+	props         *actor.Props     // shared by all session actors
+	spawning      *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
+	next          watch.ConnID
+	overflow      overflowQueue
+	sessions      map[string]*client // connections by the id of their actor's PID
 
 	freezes     connection.FreezeMeter
 	freezeTimer *time.Timer // nil on a standalone server
@@ -168,6 +171,7 @@ func (g *Gateway) Receive(c actor.Context) {
 		g.onAcceptInProcess(c, m)
 	case *Serve:
 		g.serve = m
+		g.expectsLeader = false
 		g.freezes.Take(time.Now()) // earlier freezes do not concern this leader
 		if m.Service != connection.ServeAll {
 			break
@@ -186,13 +190,15 @@ func (g *Gateway) Receive(c actor.Context) {
 			c.Send(s.pid, &session.CutOff{IsCutOff: m.IsCutOff})
 		}
 	case *TurnAway:
+		g.expectsLeader = false
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.TurnAway{})
+			c.Send(s.pid, &session.TurnAway{OnlyNew: m.OnlyNew})
 		}
 	case *LeaderLost:
 		g.o.Metrics.Expiries.LeaderLost()
+		g.expectsLeader = g.serve != nil && g.serve.Service == connection.ServeAll && !g.serve.Leader.IsZooKeeper
 		g.serve = nil
-		lost := &session.LeaderLost{FrozenFor: g.freezes.Take(time.Now())}
+		lost := &session.LeaderLost{FrozenFor: g.freezes.Take(time.Now()), ExpectsLeader: g.expectsLeader}
 		for _, s := range g.sessions {
 			c.Send(s.pid, lost)
 		}
@@ -202,6 +208,7 @@ func (g *Gateway) Receive(c actor.Context) {
 	case *StopServing:
 		g.o.Metrics.Expiries.LeaderLost()
 		g.serve = nil
+		g.expectsLeader = false
 		why := error(disconnects.NewError(reasonReloading))
 		if m.ShuttingDown {
 			why = errStopping
@@ -303,8 +310,12 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
 		RemoteIP: wire.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats}
 	o.Stats.TLS.Store(socket != m.conn)
-	if g.serve != nil && !g.o.Connections.refusing.Load() && g.admits(m.conn) {
+	switch {
+	case g.o.Connections.refusing.Load() || !g.admits(m.conn):
+	case g.serve != nil:
 		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
+	case g.expectsLeader:
+		o.ServiceLevel = connection.ServeSoon
 	}
 	if m.inOverflow {
 		s.slot.Store(slotPending)

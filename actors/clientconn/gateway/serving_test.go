@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"errors"
+	"net"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,10 +20,11 @@ import (
 	"troupe/wire"
 )
 
-func TestServing_ElectionKeepsOldClientsAndRefusesNewOnes(t *testing.T) {
+func TestServing_ElectionWithoutAProspectKeepsOldClientsAndRefusesNewOnes(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		old := f.connect(1)
 		f.tell(&LeaderLost{})
+		f.tell(&TurnAway{OnlyNew: true})
 		f.expect("open closed", old, f.connect(2))
 		f.tell(f.serve)
 		time.Sleep(time.Minute)
@@ -33,6 +35,33 @@ func TestServing_ElectionKeepsOldClientsAndRefusesNewOnes(t *testing.T) {
 		time.Sleep(time.Minute)
 		f.expect("closed closed", old, f.connect(2)) // neither has accepted a read-only server
 	})
+}
+
+func TestServing_NewSessionsWaitForTheNextLeader(t *testing.T) {
+	for _, isElected := range []bool{true, false} {
+		withFixture(t, func(f *fixture) {
+			early := f.dial(1)
+			f.tell(&LeaderLost{})
+			waiting := []net.Conn{early, f.dial(2)}
+			for _, c := range waiting {
+				var e wire.Encoder
+				e.ConnectRequestFrame(&wire.ConnectRequest{Timeout: 8000})
+				_, err := c.Write(e.Bytes())
+				require.NoError(f, err)
+			}
+			f.expect("open open", waiting...)
+			if isElected {
+				f.tell(f.serve)
+			} else {
+				f.tell(&TurnAway{OnlyNew: true})
+			}
+			for _, c := range waiting {
+				if response, isClosed := readAvailable(c); (len(response) > 0) != isElected || isClosed == isElected {
+					f.Errorf("elected: %t: got %x, closed: %t", isElected, response, isClosed)
+				}
+			}
+		})
+	}
 }
 
 func TestServing_StopClosesAllConnections(t *testing.T) {

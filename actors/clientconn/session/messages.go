@@ -45,11 +45,16 @@ type (
 	// Close closes the connection at once.
 	Close struct{ Reason error }
 	// LeaderLost reports that the server has lost its leader. FrozenFor is how long it was frozen before it noticed.
-	LeaderLost struct{ FrozenFor time.Duration }
+	LeaderLost struct {
+		FrozenFor     time.Duration
+		ExpectsLeader bool // a request for a new session may wait for the next leader
+	}
 	// CutOff reports that the server hears no quorum, or that it hears one again.
 	CutOff struct{ IsCutOff bool }
 	// TurnAway closes the connection if it waits for a leader.
-	TurnAway struct{}
+	TurnAway struct {
+		OnlyNew bool // only if it waits for a new session
+	}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.
 	LeaderFound struct {
 		Tree, Role *actor.PID

@@ -236,10 +236,7 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 		case *responder.Connect:
 			c.Send(s.o.Tree, &tree.Connect{Actor: c.Self(), Connect: *f})
 		case *sessions.Admit:
-			if f.Session == 0 {
-				f.Password = make([]byte, wire.PasswordSize)
-				rand.Read(f.Password) // crypto/rand.Read never fails
-			} else {
+			if !s.createsSession {
 				s.o.Metrics.Traffic.SessionResumes.Add(1)
 			}
 			c.Send(s.o.Role, f)
@@ -262,6 +259,7 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 		case connection.FlushAndClose:
 			s.closeAfterFlush(c, s.closeError(f.CloseReason))
 		case connection.CloseSocket:
+			s.releaseConnectGrant()
 			s.setCloseReason(s.closeError(f.CloseReason))
 			s.closeSocket()
 		case connection.CloseNow:
@@ -326,8 +324,12 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 	s.lifecycle.requested = q.Session
 	s.mayHaveWriteInFlight = q.Session != 0 // from the session's previous connection
 	s.noteHeard(time.Now())
+	if s.createsSession {
+		q.Password = make([]byte, wire.PasswordSize)
+		rand.Read(q.Password) // crypto/rand.Read never fails
+	}
 	has := s.o.ServiceLevel
-	if s.o.Tree == nil || s.o.Role == nil {
+	if has != connection.ServeSoon && (s.o.Tree == nil || s.o.Role == nil) {
 		has = connection.ServeNothing
 	}
 	if has != connection.ServeAll && origin.ClientShowsData(q.LastZxidSeen) {
@@ -338,7 +340,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 
 // answerConnect answers the connect request.
 func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
-	s.window.Release(s.connectGrant)
+	s.releaseConnectGrant()
 	s.reportConnect(r)
 	if r.Session != 0 {
 		s.window.SetSession(r.Session, s.conn.Timeout(), s.createsSession)
@@ -356,6 +358,11 @@ func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
 	s.out.compress = s.dialect.Compressed
 }
 
+func (s *Session) releaseConnectGrant() {
+	s.window.Release(s.connectGrant)
+	s.connectGrant = admission.Grant{}
+}
+
 // onLeaderChange handles the gateway's messages about a change of leader.
 func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []connection.Effect {
 	switch m := c.Message().(type) {
@@ -363,18 +370,27 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 		s.lifecycle.lostLeader = s.lifecycle.lostLeader || m.IsCutOff
 		return s.conn.SetCutOff(m.IsCutOff, time.Now(), do)
 	case *TurnAway:
+		if s.o.ServiceLevel == connection.ServeSoon {
+			s.o.ServiceLevel = connection.ServeNothing
+		}
+		if m.OnlyNew {
+			return s.conn.RefuseNewSession(do)
+		}
 		return s.conn.TurnAway(do)
 	case *LeaderLost:
 		return s.onLeaderLost(c, m, do)
 	case *LeaderFound:
 		s.o.Tree, s.o.Role, s.o.ServiceLevel = m.Tree, m.Role, connection.ServeAll
 		s.conn.SetLeader(m.Leader)
-		return s.conn.LeaderFound(do)
+		return s.conn.LeaderFound(time.Now(), do)
 	}
 	return do
 }
 
 func (s *Session) onLeaderLost(c actor.Context, m *LeaderLost, do []connection.Effect) []connection.Effect {
+	if m.ExpectsLeader && s.o.Role != nil {
+		s.o.ServiceLevel = connection.ServeSoon
+	}
 	s.o.Role = nil
 	s.lifecycle.lostLeader = true
 	switch s.state {

@@ -65,7 +65,8 @@ func (t *Tree) onStarted(c actor.Context) {
 	t.OnQuotaChange((&quotaWarner{tree: t.o.Tree, log: t.o.Log, now: time.Now}).check)
 	t.findLargest()
 	t.warnOfLargeZnodes()
-	t.warnOfHighCounters()
+	counters, _ := t.o.Tree.ReportHighCounters(true)
+	t.warnOfHighCounters(counters)
 }
 
 func (t *Tree) emitOperatorWrite(w responder.OperatorWrite) {

@@ -39,6 +39,7 @@ type (
 	Commit struct {
 		Records []schema.Record
 		ReplyTo *actor.PID // the actor to notify with Applied once the records are applied; may be nil
+		Leader  *actor.PID // gets a sequence.Report if there is anything to report; nil on a follower
 	}
 	// ListSessions asks for all sessions and this server's connections. Sent by the leader or follower; answered by
 	// SessionList.

@@ -13,7 +13,7 @@ import (
 	"troupe/wire"
 )
 
-func TestSequenceWarning_NamesTheZnodeBeforeAndAfterTheWrap(t *testing.T) {
+func TestSequenceWarning_NamesTheZnodeBeforeAndAtTheEnd(t *testing.T) {
 	var log logtest.Buffer
 	tree := New(Options{Tree: znode.New(), Log: zerolog.New(&log)})
 	create := &wire.Create{Kind: wire.OpCreate, Path: "/lock", ACL: wire.OpenACL}
@@ -32,7 +32,7 @@ func TestSequenceWarning_NamesTheZnodeBeforeAndAfterTheWrap(t *testing.T) {
 		{raise(1_717_986_915), "", 0},
 		{createChild, "sequence_counter_near_limit /lock", 1},
 		{deleteChild, "", 1},
-		{raise(math.MaxInt32), "", 1},
+		{raise(math.MaxInt32 - 1), "", 1},
 		{createChild, "sequence_counter_wrapped /lock", 1},
 		{deleteChild, "", 1},
 		{&wire.Delete{Path: "/lock", Version: -1}, "", 0},
@@ -40,7 +40,7 @@ func TestSequenceWarning_NamesTheZnodeBeforeAndAfterTheWrap(t *testing.T) {
 		{createChild, "", 0},
 	} {
 		mustApply(t, tree, step.request)
-		tree.warnOfHighCounters()
+		tree.reportHighCounters(nil, nil)
 		var logged []string
 		for _, e := range log.Entries(t)[seen:] {
 			logged = append(logged, fmt.Sprint(e["code"], " ", e["path"]))

@@ -242,6 +242,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		t.trackLargestSession(r)
 	}
 	if n := l.applied - first; n > 0 {
+		t.reportHighCounters(c, m.Leader)
 		t.onApplied(c, n)
 	}
 	done = l.applied == len(m.Records)
@@ -260,7 +261,6 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 	}
 	t.answerDrains(c)
 	t.warnOfLargeZnodes()
-	t.warnOfHighCounters()
 	if t.o.OnApplied != nil {
 		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}

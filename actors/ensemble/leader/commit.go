@@ -14,7 +14,8 @@ import (
 func (l *Leader) commit(c actor.Context, records []schema.Record) {
 	l.clients.OnCommitted(records)
 	l.sweep.onCommitted(records)
-	m := &tree.Commit{Records: records}
+	l.sessions.Sequences.OnCommitted(records)
+	m := &tree.Commit{Records: records, Leader: c.Self()}
 	if l.writes.HasWritesInFlight() {
 		m.ReplyTo = c.Self()
 	}

@@ -218,7 +218,11 @@ func TestLeader_SyncWaitsForTheLastProposedZxid(t *testing.T) {
 // admit attaches a connection, and returns the message that the tree gets.
 func (b *fixture) admit(conn watch.ConnID, session wire.SessionID) *responder.Attach {
 	b.Helper()
-	b.send(&sessions.Admit{Conn: uint64(conn), Session: session, TimeoutMillis: 4000, Password: []byte("secret"), Auth: []wire.ID{{Scheme: "ip", ID: "x"}}})
+	q := &sessions.Admit{Conn: uint64(conn), Session: session, TimeoutMillis: 4000, Auth: []wire.ID{{Scheme: "ip", ID: "x"}}}
+	if q.Session == 0 {
+		q.Password = []byte("secret")
+	}
+	b.send(q)
 	return receive[*responder.Attach](b.T, b.tree)
 }
 

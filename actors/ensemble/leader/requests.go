@@ -67,6 +67,8 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 		switch f := f.(type) {
 		case sessions.Propose:
 			l.submit(c, f.Requests)
+		case sessions.Expire:
+			l.closeExpired(c, f.Sessions)
 		case sessions.VerifyLeader:
 			l.step(c, f.ZabEvent())
 		case sessions.Send:
@@ -80,6 +82,7 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 }
 
 func (l *Leader) submit(c actor.Context, records []schema.Record) {
+	l.sessions.Sequences.Filter(records)
 	l.step(c, zab.Submit{Requests: records, NowMillis: inject.ServerTime(c).UnixMilli()})
 }
 

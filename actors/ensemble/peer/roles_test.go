@@ -70,7 +70,7 @@ func next[T any](t *testing.T, s *actortest.Harness) T {
 		switch m := actortest.NextMessage[any](s.Parent).(type) {
 		case T:
 			return m
-		case *Unavailable:
+		case *Unavailable, *role.TurnAwayClients:
 		default:
 			t.Fatalf("the replica got %T %+v, want %T", m, m, *new(T))
 		}

@@ -38,6 +38,7 @@ const (
 	ServeAll      ServiceLevel = iota
 	ServeReadOnly              // read-only mode: there is no leader, and only clients that accept that are served
 	ServeNothing
+	ServeSoon // the server expects a leader, for which new sessions wait
 )
 
 // Limits are the settings for all connections of a server.
@@ -79,6 +80,9 @@ type Conn struct {
 	isKeeperClient bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
 	endReason      *CloseReason // why the connection ends, in the state Ending
 	orphanedClose  *Frame       // the closeSession that outlives the socket: see hangup.go
+
+	connectedAt    time.Time // when the connect request arrived
+	hasAskedLeader bool      // a request for the session has been sent
 
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
@@ -135,13 +139,13 @@ func (c *Conn) LastSessionTouch() time.Time { return c.lastTouchAt }
 func (c *Conn) HasForwardedRequests() bool { return c.forwarded > 0 }
 
 // Connect handles the connect request. It negotiates the session's timeout, and asks the tree whether the client
-// may attach to the session.
+// may attach to the session. For a new session, the caller has put the session's password into the request.
 func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, do []Effect) []Effect {
 	switch {
 	case has != ServeAll && q.Dialect != (wire.Dialect{}): // an explicit refusal makes a ClickHouse client try another server at once
 		do = append(do, &wire.ConnectResponse{Protocol: wire.ProtocolRefused, Password: make([]byte, wire.PasswordSize)})
 		return c.closeAfterFlush(closeWithReason(NotServing), do)
-	case has == ServeNothing:
+	case has == ServeNothing, has == ServeSoon && q.Session != 0:
 		return c.stop(closeWithReason(NotServing), do)
 	case has == ServeReadOnly && !q.ReadOnly:
 		return c.stop(closeWithReason(ReadOnlyNotAccepted), do)
@@ -150,6 +154,10 @@ func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, 
 	c.connectRequest, c.state, c.lastTouchAt = q, VerifyingSession, now
 	asked := time.Duration(q.Timeout) * time.Millisecond
 	c.timeout = min(max(asked, c.limits.MinSessionTimeout), c.limits.MaxSessionTimeout)
+	c.connectedAt = now
+	if has == ServeSoon {
+		return c.holdNewSession(now, do)
+	}
 	ask := c.validationRequest()
 	return append(do, &ask)
 }
@@ -168,10 +176,14 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 	switch {
 	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry && c.state != ConfirmingExpiry:
 		return do
+	case c.leaderState != hasLeader:
+		return do
 	case c.readOnly:
 		return c.onVerifiedReadOnly(v, do)
+	case c.isOrphan():
+		return c.closeUnusedSession(v.Created, false, do)
 	case v.ConnectVerdict == responder.Accepted:
-		return c.requestSession(false, do)
+		return c.requestVerifiedSession(v, do)
 	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
 		return c.requestSession(true, do)
 	case c.state == VerifyingSession:
@@ -202,10 +214,25 @@ func (c *Conn) requestSession(local bool, do []Effect) []Effect {
 	}
 	q := &sessions.Admit{Conn: uint64(c.id), Session: c.connectRequest.Session,
 		TimeoutMillis: int32(c.timeout / time.Millisecond), Auth: c.identities}
-	if local {
+	if local || q.Session == 0 {
 		q.Password, q.PasswordUnverified = c.connectRequest.Password, c.connectRequest.Session != 0
 	}
+	c.hasAskedLeader = true
 	return append(do, q)
+}
+
+// requestVerifiedSession asks the leader for a session to which the tree has no objection.
+func (c *Conn) requestVerifiedSession(v *responder.ConnectResult, do []Effect) []Effect {
+	do = c.requestSession(false, do)
+	q := do[len(do)-1].(*sessions.Admit)
+	switch {
+	case v.Created.ID != 0:
+		q.Session = v.Created.ID
+		q.Password = nil
+	case q.Session != 0 && q.TimeoutMillis > v.TimeoutMillis && !c.leader.IsZooKeeper:
+		q.Password = c.connectRequest.Password // the leader logs the longer timeout
+	}
+	return do
 }
 
 // resumeLocalSession tries to resume a session as a local one. Its upgrade to a global session was in flight when the leader was
@@ -221,6 +248,8 @@ func (c *Conn) resumeLocalSession(do []Effect) []Effect {
 // applied that yet.
 func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
+	case c.leaderState != hasLeader:
+		return do
 	case c.readOnly && c.state == OpeningSession:
 		return c.replySessionExpired(SessionExpired, do)
 	case c.state == ReclaimingLocalSession:
@@ -245,6 +274,14 @@ func (c *Conn) replySessionExpired(why Reason, do []Effect) []Effect {
 func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	if c.state != OpeningSession && c.state != RetryingOpenSession && c.state != ReclaimingLocalSession {
 		return do
+	}
+	switch {
+	case c.leaderState != hasLeader && !m.IsLocalSession: // its lease may be nearly over, so the next leader attaches it again
+		return do
+	case c.isOrphan():
+		return c.closeUnusedSession(responder.CreatedSession{ID: m.Session, Generation: m.Generation}, m.IsLocalSession, do)
+	case c.leaderState != hasLeader:
+		c.interruptedAt = c.connectedAt
 	}
 	c.state, c.session, c.generation, c.isLocalSession = Serving, m.Session, m.Generation, m.IsLocalSession
 	if !c.isLocalSession && !c.readOnly {

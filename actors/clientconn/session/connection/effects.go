@@ -15,7 +15,7 @@ import (
 //	SetIdentities                    tell the tree the client's identities
 //	CatchUp                          send a responder.CatchUp to the tree or the leader; then the tree answers (OnCaughtUp)
 //	*sessions.Admit                  ask the leader for a session (AttachSession, OnSessionRefused, OnRedirectToOtherServer or
-//	                                 OnSessionEnded); for a new session, the caller adds the password
+//	                                 OnSessionEnded)
 //	*sessions.Submit                 send writes to the leader; then the tree answers (OnWritesAnswered)
 //	*responder.Sync, DryRun          send them to the leader; then the tree answers (OnSyncsAnswered or DryRunPassed)
 //	*responder.Revalidate            send it to the leader; then the tree answers (OnSessionVerified)

@@ -26,6 +26,8 @@ func (c *Conn) LeaderLost(now time.Time, do []Effect) []Effect {
 		return c.closeAfterFlush(closeWithReason(LostLeader), do)
 	case c.readOnly:
 		return c.stop(closeWithReason(NotServing), do)
+	case c.opensSession():
+		return c.holdNewSession(now, do)
 	case c.state < Serving:
 		return c.stop(closeWithReason(LostLeader), do)
 	case c.state == ClientClosed && !c.isOrphan():
@@ -91,13 +93,15 @@ func (c *Conn) stopWaiting(why Reason, do []Effect) []Effect {
 
 // LeaderFound begins to resume the connection under a leader. Even without unanswered writes, the connection first waits
 // for the tree, which may have found that the session has moved.
-func (c *Conn) LeaderFound(do []Effect) []Effect {
+func (c *Conn) LeaderFound(now time.Time, do []Effect) []Effect {
 	c.isCutOff = false
 	switch {
 	case c.readOnly && c.state < Ending:
 		return c.closeAfterFlush(closeWithReason(ReadOnlyModeEnded), do)
 	case c.leaderState != awaitingLeader, c.state == Ended:
 		return do
+	case c.state < Serving:
+		return c.reopenSession(now, do)
 	}
 	c.leaderState = catchingUp
 	c.round++

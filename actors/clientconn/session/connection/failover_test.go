@@ -16,7 +16,7 @@ func (r *harness) loseLeader() {
 
 // findLeader simulates a new leader, whose history has n more of the connection's writes.
 func (r *harness) findLeader(n int) {
-	r.LeaderFound(nil)
+	r.LeaderFound(r.now, nil)
 	r.OnWritesAnswered(n)
 	r.do = r.OnCaughtUp(r.round, r.now, r.do)
 }
@@ -64,7 +64,7 @@ func TestFailover_HeldWritesWaitForTheTreeWhichMayEndTheConnection(t *testing.T)
 	r := serving(t)
 	r.loseLeader()
 	r.ask(1, write)
-	r.do = r.LeaderFound(r.do)
+	r.do = r.LeaderFound(r.now, r.do)
 	r.do = r.OnSessionEnded(&responder.Ended{Reason: "moved"}, r.do)
 	r.do = r.OnCaughtUp(r.round, r.now, r.do)
 	r.expect("CatchUp {2 false}", "finish: moved")
@@ -82,7 +82,7 @@ func TestFailover_WaitEndsOnlyWithoutALeader(t *testing.T) {
 
 	r = serving(t)
 	r.loseLeader()
-	r.LeaderFound(nil)
+	r.LeaderFound(r.now, nil)
 	r.do = r.TurnAway(r.LeaderWaitElapsed(1, r.do))
 	r.expect()
 	r.loseLeader()

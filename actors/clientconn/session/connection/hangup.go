@@ -28,6 +28,11 @@ func (c *Conn) disconnect(why *CloseReason, do []Effect) []Effect {
 	if c.isOrphan() {
 		return do
 	}
+	if c.mayHaveCreatedSession() { // see new_session.go
+		c.orphanedClose = &Frame{Op: wire.OpCloseSession}
+		c.queue = nil
+		return append(do, CloseSocket{why})
+	}
 	c.orphanedClose = c.findCloseSession()
 	if c.orphanedClose == nil {
 		return c.stop(why, do)

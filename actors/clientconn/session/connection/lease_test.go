@@ -37,7 +37,7 @@ func TestConn_RepeatsAnUnacknowledgedTouchUnderTheNextLeader(t *testing.T) {
 			touch.Lease.Renew(touch.At, pinged)
 		}
 		r.loseLeader()
-		if again := firstTouch(r.LeaderFound(nil)); (again == nil) != acknowledged {
+		if again := firstTouch(r.LeaderFound(r.now, nil)); (again == nil) != acknowledged {
 			t.Errorf("acknowledged = %v: the next leader gets the touch %+v", acknowledged, again)
 		}
 	}

@@ -80,12 +80,12 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 	})
 	t.Run("a leader is found", func(t *testing.T) {
 		r := welcomed(t)
-		r.do = r.LeaderFound(r.do)
+		r.do = r.LeaderFound(r.now, r.do)
 		r.expect("finish: this server has left read-only mode")
 	})
 	t.Run("a leader is found before the client has its session", func(t *testing.T) {
 		r := reading(t, 0)
-		r.do = r.LeaderFound(r.do)
+		r.do = r.LeaderFound(r.now, r.do)
 		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, IsLocalSession: true}, r.do)
 		r.expect("finish: this server has left read-only mode")
 	})

@@ -15,7 +15,7 @@ func TestResubmit_SendsOnlyUncommittedWritesAndKeepsTheirOrder(t *testing.T) {
 	r.OnWritesAnswered(1)
 	r.loseLeader()
 	r.ask(7, write)
-	r.do = r.LeaderFound(r.do)
+	r.do = r.LeaderFound(r.now, r.do)
 	r.expect("CatchUp {2 true}")
 	r.OnWritesAnswered(1) // the new leader had write 2 in its log
 	r.do = r.OnCaughtUp(2, r.now, r.do)
@@ -29,11 +29,11 @@ func TestResubmit_SurvivesFurtherFailures(t *testing.T) {
 	r := serving(t)
 	r.ask(1, write, write)
 	r.loseLeader()
-	r.LeaderFound(nil)
+	r.LeaderFound(r.now, nil)
 	stale := r.round
 	r.loseLeader()
 	r.do = r.OnCaughtUp(stale, r.now, r.do)
-	r.LeaderFound(nil)
+	r.LeaderFound(r.now, nil)
 	r.do = r.OnCaughtUp(stale, r.now, r.do)
 	r.expect()
 	r.do = r.OnCaughtUp(r.round, r.now, r.do)
@@ -41,7 +41,7 @@ func TestResubmit_SurvivesFurtherFailures(t *testing.T) {
 	r.loseLeader()
 	r.findLeader(1)
 	r.expect("order 2")
-	r.do = r.LeaderFound(r.do) // an epoch rollover
+	r.do = r.LeaderFound(r.now, r.do) // an epoch rollover
 	r.expect()
 }
 
@@ -108,7 +108,7 @@ func TestResubmit_WaitsForTheLeaderAlsoBehindAReconfig(t *testing.T) {
 	r.ask(1, Frame{Request: &wire.Reconfig{}})
 	r.ask(2, write)
 	r.loseLeader()
-	r.do = r.LeaderFound(r.do)
+	r.do = r.LeaderFound(r.now, r.do)
 	r.expect("CatchUp {2 true}")
 }
 

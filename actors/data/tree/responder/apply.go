@@ -34,6 +34,9 @@ func (c *Responder) afterApply(r *schema.Record, txn *znode.Txn, out *znode.Outc
 	c.reader.dropSharedList(txn)
 	c.digests.record(r.Zxid, c.tree.Digest())
 	c.audit.recordTxn(c.recordForAudit(r), txn, out)
+	if txn.OpenedSession != nil {
+		c.sessionRequests.onCreated(r, txn.OpenedSession)
+	}
 	if cn := c.table.connBySession[r.Session]; cn != nil {
 		c.answerWrite(cn, r, *out)
 	}
@@ -52,8 +55,11 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		cn.isLocalSession = false
 		return
 	case r.Op == wire.OpCreateSession && mine:
-		s, _ := c.tree.Session(r.Session)
-		c.table.markAttached(cn, s)
+		if cn.state == connCreatingSession {
+			s, _ := c.tree.Session(r.Session)
+			c.table.markAttached(cn, s)
+			cn.sendAttached.IsSole = true // the record has ended any older connection, like a claim
+		}
 		return
 	case mine && r.IsSessionClaim():
 		cn.writes++
@@ -103,7 +109,8 @@ func (c *Responder) answerAwaiting() {
 	for ; n < len(c.waiting) && c.waiting[n].Zxid <= c.tree.AppliedZxid(); n++ {
 		switch w := c.waiting[n].Request.(type) {
 		case *Revalidate:
-			v := c.Connect(&w.Connect)
+			v := c.validate(&w.Connect)
+			v.Created = c.findCreatedSession(w.Conn)
 			c.table.queueMessage(w.Conn, &v)
 		case *CatchUp:
 			c.answerCatchUp(w)

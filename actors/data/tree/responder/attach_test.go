@@ -83,7 +83,7 @@ func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
 		{Connect{Session: 0x10, Password: []byte("wrong"), LastZxidSeen: 2}, ClientAhead},
 		{Connect{Session: 0x11, LastZxidSeen: 2}, ClientAhead},
 	} {
-		if got := r.Connect(&c.ask); got != (ConnectResult{c.want, 1}) {
+		if got := r.Connect(&c.ask); got.ConnectVerdict != c.want || got.AppliedZxid != 1 {
 			t.Errorf("%+v: %+v; want the verdict of the test case", c.ask, got)
 		}
 	}

@@ -39,6 +39,7 @@ type conn struct {
 	isLocalSession     bool   // the session is a local session, which is not replicated
 	localPassword      []byte // the password of a local session
 	isAbandoned        bool   // another server has told the client that its local session has expired
+	hasSentRequests    bool
 	state              state
 	done               uint64        // how many of its writes and syncs have been answered
 	queuedReads        []pendingRead // reads queued behind an earlier request that has not been answered

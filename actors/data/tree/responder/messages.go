@@ -3,6 +3,7 @@ package responder
 import (
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/sequence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -12,7 +13,7 @@ import (
 type (
 	// Connect asks whether a client may attach: this server must have applied the last zxid that the
 	// client has seen, and a session to be resumed (Session is not 0) must exist and have this
-	// password. Answered by ConnectResult.
+	// password. For a new session, Password is the one that the server has chosen. Answered by ConnectResult.
 	Connect struct {
 		Conn         watch.ConnID
 		Session      wire.SessionID
@@ -28,7 +29,7 @@ type (
 		Generation    schema.SessionGeneration
 		TimeoutMillis int32 // session timeout, in milliseconds
 		Auth          []wire.ID
-		IsNew         bool // the session is new
+		IsNew         bool // a record follows that creates the session, or gives it a longer timeout
 		IsSole        bool // passed on to Attached
 		// Password is the password of a local session; nil for a global session, whose password is in the tree.
 		Password []byte
@@ -124,7 +125,9 @@ type (
 	// ConnectResult says whether a client may attach to its session. It is the reply to Connect and Revalidate.
 	ConnectResult struct {
 		ConnectVerdict ConnectVerdict
-		AppliedZxid    wire.Zxid // the last zxid that this server has applied
+		AppliedZxid    wire.Zxid      // the last zxid that this server has applied
+		TimeoutMillis  int32          // the longest timeout that the session has had
+		Created        CreatedSession // only in the reply to Revalidate
 	}
 	// Attached reports that the connection is attached to its session.
 	Attached struct {
@@ -185,6 +188,7 @@ type (
 	SessionList struct {
 		Sessions         map[wire.SessionID]int32  // timeouts in milliseconds
 		AttachedSessions []peermsg.AttachedSession // connections of this server
+		HighCounters     sequence.Report
 	}
 	// Digest is the tree's digest after the record with this zxid.
 	Digest struct {

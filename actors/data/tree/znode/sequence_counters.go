@@ -1,18 +1,17 @@
 package znode
 
-// SequenceCounter is the number that a znode's next sequential child gets.
-type SequenceCounter struct {
-	Path string
-	Next int32
-}
+import "troupe/cluster/sequence"
 
 // NumHighCounters returns the number of sequence counters that have reached 80 % of their range, or have wrapped.
 func (t *Tree) NumHighCounters() int { return t.nodes.NumHighCounters() }
 
-// TakeHighCounters returns those of these counters that were loaded or changed since its last call.
-func (t *Tree) TakeHighCounters() (counters []SequenceCounter) {
-	for _, n := range t.nodes.TakeHighCounters() {
-		counters = append(counters, SequenceCounter{Path: t.nodes.Path(n), Next: t.nodes.Value(n).ChildrenCreated})
+// ReportHighCounters returns all of these counters, or else what has changed since its last call. It reports whether a leader
+// needs the report.
+func (t *Tree) ReportHighCounters(wantsAll bool) (r sequence.Report, isNeeded bool) {
+	nodes, areAll := t.nodes.TakeHighCounters(wantsAll)
+	r = sequence.Report{Zxid: t.appliedZxid, IsComplete: areAll}
+	for _, n := range nodes {
+		r.Counters = append(r.Counters, sequence.Counter{Path: t.nodes.Path(n), Next: t.nodes.Value(n).ChildrenCreated})
 	}
-	return counters
+	return r, areAll || t.NumHighCounters() > 0
 }

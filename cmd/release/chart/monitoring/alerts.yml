@@ -126,7 +126,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The sequence counter of {{ $value }} znodes has reached 80 % of its range, or has wrapped
-      description: After the wrap, several clients can hold one lock. Search the log for sequence_counter_ to find the paths. See Reset a sequence counter in 'troupe help limits'.
+      description: At its end, sequential creates are refused, so locks and queues stop. Search the log for sequence_counter_ to find the paths. See Reset a sequence counter in 'troupe help limits'.
   - alert: ZooKeeperFilesRunOut
     expr: open_file_descriptor_count{job="zookeeper"} / max_file_descriptor_count{job="zookeeper"} > 0.9
     for: 5m
