@@ -125,7 +125,7 @@ func TestArch_EveryPeerMessageIsDecodedAndHandled(t *testing.T) {
 		if !decoded[kind] {
 			t.Errorf("peermsg.newMessages lacks %s", kind)
 		}
-		if !handled["peermsg."+kind] {
+		if !handled["peermsg."+kind] && kind != "PauseWritesAck" { // only a leader of 0.13.0 asks for that one
 			t.Errorf("no Received or onReceived has a case for peermsg.%s", kind)
 		}
 	}

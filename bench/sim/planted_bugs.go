@@ -168,7 +168,7 @@ var bugDescriptions = [NumPlantedBugs]string{
 	ForgetCreatedSessions:       "a connection opens a second session, although a lost leader has created the first",
 	ExpireSessionsWithoutQuorum: "a leader that hears no quorum expires sessions",
 
-	// Bugs in hierarchical quorums and cluster versions.
+	// Bugs in hierarchical quorums.
 	IgnoreQuorumGroups:   "a majority of the servers is a quorum, whatever their groups and weights",
 	ForgetOldQuorumRules: "a server with new groups or weights forgets the former quorum rules, which other servers still use",
 	LeadBeforeCutover: "servers that follow an Apache ensemble elect a leader before the cutover, " +

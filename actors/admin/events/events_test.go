@@ -168,12 +168,12 @@ func TestRecorder_KeepsTheActionsOfDifferentOperatorsApart(t *testing.T) {
 }
 
 func TestMerge_CountsARepetitionOnceHoweverManyReportIt(t *testing.T) {
-	var ofEarlierRelease []Event
+	var uncounted []Event
 	for i := range 20 {
-		ofEarlierRelease = append(ofEarlierRelease,
+		uncounted = append(uncounted,
 			Event{Time: start.Add(time.Duration(2*i) * time.Second), Kind: event.KindMember, Code: codeDisconnected, Server: 2, ReportedBy: []wire.ServerID{4}})
 	}
-	got := summary(Merge(record(1, flaps(2, 20)...), record(3, flaps(2, 20)...), ofEarlierRelease))
+	got := summary(Merge(record(1, flaps(2, 20)...), record(3, flaps(2, 20)...), uncounted))
 	if want := "member_disconnected/2*1 member_reconnected/2*1 member_disconnected/2*19 member_reconnected/2*19"; got != want {
 		t.Errorf("events = %s\nwant %s", got, want)
 	}

@@ -98,8 +98,6 @@ func TestCurator_KeepsItsLeadership(t *testing.T) {
 	case string(servers.Apache):
 		r.Kind = servers.Apache
 		r.ServerClassPath = servertest.ClassPathOf(t, servertest.NewestApacheVersion)
-	case "0.12.0":
-		r.Binary = servertest.ReleasedBinary(t, "37ed9516")
 	default:
 		r.Binary = servertest.TroupeBinary(t)
 	}

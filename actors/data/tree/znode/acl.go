@@ -45,7 +45,7 @@ func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
 	}
 	fixed, code := fixACL(acl, e.auth(), e.allowedSchemes())
 	if e.rec.ClusterVersion < versionZooKeeper39 && slices.ContainsFunc(fixed, isIPv6) {
-		return nil, e.fail(wire.InvalidACL, needsFinalize)
+		return nil, e.fail(wire.InvalidACL, notInItsRules)
 	}
 	if code == wire.InvalidACL {
 		e.cause = e.causeOfInvalidACL(acl)

@@ -25,7 +25,7 @@ const (
 	invalidPath   Reason = "the path is not valid"
 	reservedPath  Reason = "the path is reserved for ClickHouse Keeper's virtual znodes"
 	builtInZnode  Reason = "the znode is built in, and cannot be deleted"
-	needsFinalize Reason = "the rules under which the request was logged lack this feature"
+	notInItsRules Reason = "the rules under which the request was logged lack this feature"
 )
 
 // fail records why the current operation fails, and returns the code.
@@ -110,7 +110,7 @@ func (e *evaluation) whyInvalid(scheme string) Reason {
 	isDisabled := disabledSchemes[scheme] != "" && !e.allowedSchemes().has(scheme)
 	switch {
 	case isDisabled && e.rec.ClusterVersion < versionSASLAndX509:
-		return needsFinalize
+		return notInItsRules
 	case isDisabled:
 		return disabledSchemes[scheme]
 	case invalidIDs[scheme] != "":

@@ -96,7 +96,7 @@ func (e *evaluation) removeShadowed(path string, children int) bool {
 // keeperOp evaluates one of ClickHouse Keeper's additional operations.
 func (e *evaluation) keeperOp(req wire.Request) wire.ErrorCode {
 	if e.rec.ClusterVersion < schema.ClusterVersionKeeperOps {
-		return e.fail(wire.Unimplemented, needsFinalize)
+		return e.fail(wire.Unimplemented, notInItsRules)
 	}
 	switch q := req.(type) {
 	case *wire.CheckNotExists:

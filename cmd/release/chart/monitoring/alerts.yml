@@ -161,16 +161,6 @@ groups:
     annotations:
       summary: Server {{ $labels.instance }} has other users, super users or trusted CAs than its peers
       description: A revoked password may still work. 'troupe ensemble health' says what differs. See 'troupe help rotation'.
-  # Servers of release 0.1.0 do not export cluster_version_max.
-  - alert: ZooKeeperUpgradeNotFinalized
-    expr: >-
-      min by (job, namespace) (cluster_version_max{job="zookeeper"}) > max by (job, namespace) (evaluation_version{job="zookeeper"})
-      unless on (job, namespace) (evaluation_version{job="zookeeper"} unless cluster_version_max{job="zookeeper"})
-    for: 7d
-    labels: {severity: info}
-    annotations:
-      summary: All servers were upgraded a week ago, and the cluster version is still held
-      description: Run 'troupe ensemble finalize' once you no longer need a rollback. See 'troupe help upgrading'.
   - alert: ZooKeeperTreesDiffer
     expr: increase(digest_mismatches_count{job="zookeeper"}[1h]) > 0
     labels: {severity: critical}

@@ -53,7 +53,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 		answer := []byte(`{"client_port":2181,"current_config":{},"error":null}`)
 		switch filepath.Base(q.URL.Path) {
 		case "backup_barrier":
-			answer = []byte(`{"error":"Unknown command: backup_barrier"}`)
+			answer = fmt.Appendf(nil, `{"zxid":%q,"time_ms":%d,"error":null}`, r.Zxid, time.Now().UnixMilli())
 		case "snapshot":
 			answer = snapshot.Bytes()
 		case "transactions":
