@@ -35,10 +35,8 @@ func (a *acquisition) awaitTurn(ctx context.Context, conn *connection) error {
 			return nil
 		case !a.mayWait:
 			return ErrLocked
-		case a.onWait != nil:
-			a.onWait(position)
-			a.onWait = nil
 		}
+		a.reportWait(position)
 		if watchQueue {
 			if _, err := w.changes.next(ctx, conn); err != nil {
 				return err

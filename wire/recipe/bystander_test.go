@@ -119,17 +119,18 @@ func TestACL_ProtectsThePathAndNotItsParents(t *testing.T) {
 	_, err = bob.Register(t.Context(), "/services/b", nil)
 	require.NoError(t, err)
 
-	// A protected subtree stays closed. One whose users are hidden from alice stays usable for them.
+	// A protected subtree stays closed. If its users are hidden from alice, her parents are private.
 	for root, perms := range map[string]wire.Perm{"/private": wire.PermAll, "/masked": wire.PermAll &^ wire.PermAdmin} {
 		both := connectAs(t, server, "alice")
 		require.NoError(t, conn(t, both).AddAuth(t.Context(), "digest", []byte("bob:password")))
 		_, err := conn(t, both).Create(t.Context(), root, nil, []wire.ACL{{Perms: perms, ID: wire.ID{Scheme: "auth"}}}, wire.ModePersistent)
 		require.NoError(t, err)
 		expect(nil, alice, root+"/locks/a")
-		expect(nil, bob, root+"/locks/b")
 		expect(wire.NoAuth, bob, root+"/locks/a")
+		expect(wire.NoAuth, anybody, root+"/locks/c")
 	}
-	expect(wire.NoAuth, anybody, "/private/locks/c")
+	expect(nil, bob, "/private/locks/b")
+	expect(wire.NoAuth, bob, "/masked/locks/b")
 }
 
 func TestLock_WaitsBehindAContenderThatItMayNotRead(t *testing.T) {

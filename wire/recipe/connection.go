@@ -15,6 +15,7 @@ import (
 type session struct {
 	alive  context.Context // cancelled when a server has reported the session as expired, or the client is closed
 	expire context.CancelFunc
+	leases renewer
 }
 
 // connection is one TCP connection of a session, with the times of leaseNow from which a lease is computed. Watches end with the
@@ -26,6 +27,7 @@ type connection struct {
 
 	mu    sync.Mutex
 	pings []answeredPing // the latest ones, oldest first
+	write time.Duration  // how long the latest create or renewal has taken
 }
 
 type answeredPing struct{ sent, answered time.Time }
@@ -82,6 +84,23 @@ func (c *connection) keepAlive(ctx context.Context) {
 		c.pings = append(c.pings[max(0, len(c.pings)-pingsPerTimeout):], answeredPing{sent, leaseNow()})
 		c.mu.Unlock()
 	}
+}
+
+func (c *connection) noteRoundTrip(writeSent time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.write = leaseNow().Sub(writeSent)
+}
+
+// roundTrip returns how long a write takes while the server works. A ping shows a path that has become slow since the last write.
+func (c *connection) roundTrip() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.pings) == 0 {
+		return c.write
+	}
+	latest := c.pings[len(c.pings)-1]
+	return max(c.write, latest.answered.Sub(latest.sent))
 }
 
 // dropIfSlower sends a request, and drops the connection if the reply takes longer than limit, so that the client tries

@@ -1,9 +1,12 @@
 // Package recipe provides the four common uses of a coordination server, on Troupe and on Apache ZooKeeper 3.5 or later:
 //
 //	locks and semaphores     Client.Lock, Client.TryLock, Client.Contenders
-//	leader election          Client.Lead, Client.WatchLeader
+//	leader election          Client.Lead, Client.WatchLeader, LeaderLock
 //	service discovery        Client.Register, Client.WatchInstances, Client.WatchService
-//	live configuration       Client.WatchValue, Client.WatchTree
+//	live configuration       Client.WatchValue, Client.WatchChildren, Client.WatchTree, Client.WatchChanges
+//
+// Client.Get, Client.Create, Client.Set, Client.Update and Client.Delete read and write znodes. They retry, and never apply
+// a write twice.
 //
 // A Client reconnects by itself, and opens a new session when its session has expired. If a server is silent for 200 ms,
 // it tries the next one as well. Its methods wait during an outage, until their context ends. The commands troupe lock,
@@ -13,8 +16,7 @@
 //
 // The ensemble of "troupe help production" requires a client certificate and a SASL password. This function connects to
 // it, given "zk1:2281,zk2:2281,zk3:2281/app" and a directory with three files from that page. The chroot is needed
-// because the user app may create znodes only below /app. The ACL, from the package troupe/wire, keeps other users away
-// from the znodes that the client creates.
+// because the user app may create znodes only below /app. The znodes that the client creates inherit the ACL of /app.
 //
 //	func connectSecurely(ctx context.Context, servers, dir string) (*recipe.Client, error) {
 //		ca, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
@@ -37,8 +39,7 @@
 //		user, password, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(string(auth)), "sasl:"), ":")
 //		return recipe.Connect(ctx, servers,
 //			recipe.WithTLS(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}),
-//			recipe.WithSASL(user, password),
-//			recipe.WithACL([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: user}}}))
+//			recipe.WithSASL(user, password))
 //	}
 //
 // Give ctx a deadline: Connect fails at once for a wrong password, but retries after a TLS error.
@@ -59,7 +60,8 @@
 // which the leader handles itself. The lease counts from the time at which that ping or handshake was sent.
 //
 // With a ping every twentieth and a renewal every tenth of the timeout, a holder survives an outage of a third of its
-// session timeout. No lease protects against a holder that is paused, or whose znode or session an operator removes.
+// session timeout. One renewal serves all locks of the session: it checks their znodes in turn, and each lock watches its
+// own. No lease protects against a holder that is paused, or whose znode or session an operator removes.
 // Only the fencing token does: see Lock.Token.
 //
 // # Znodes

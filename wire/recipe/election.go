@@ -25,9 +25,18 @@ func (c *Client) Lead(ctx context.Context, electionPath, label string, lead func
 	}
 }
 
+type leaderKey struct{}
+
+// LeaderLock returns the lock behind a context that Lead has passed, and nil for any other context. Its Path is the leader's
+// znode, and its Check fences the leader's writes.
+func LeaderLock(ctx context.Context) *Lock {
+	lock, _ := ctx.Value(leaderKey{}).(*Lock)
+	return lock
+}
+
 // leadWith calls lead under a lock, releases the lock, and reports whether it had been lost.
 func leadWith(ctx context.Context, lock *Lock, lead func(context.Context, int64) error) (lost bool, err error) {
-	tenure, cancel := context.WithCancelCause(ctx)
+	tenure, cancel := context.WithCancelCause(context.WithValue(ctx, leaderKey{}, lock))
 	defer cancel(nil)
 	defer context.AfterFunc(lock.ctx, func() { cancel(context.Cause(lock.ctx)) })()
 	defer func() {

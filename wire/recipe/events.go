@@ -81,6 +81,6 @@ func (s *subscription) next(ctx context.Context, conn *connection) ([]string, er
 	s.router.mu.Lock()
 	defer s.router.mu.Unlock()
 	paths := slices.Sorted(maps.Keys(s.fired))
-	clear(s.fired)
+	s.fired = map[string]bool{} // clearing would keep the size of the largest burst, and cost that much each time
 	return paths, nil
 }

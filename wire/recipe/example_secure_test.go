@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"troupe/wire"
 	"troupe/wire/recipe"
 )
 
@@ -36,8 +35,7 @@ func connectSecurely(ctx context.Context, servers, dir string) (*recipe.Client, 
 	user, password, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(string(auth)), "sasl:"), ":")
 	return recipe.Connect(ctx, servers,
 		recipe.WithTLS(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}),
-		recipe.WithSASL(user, password),
-		recipe.WithACL([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: user}}}))
+		recipe.WithSASL(user, password))
 }
 
 // The servers require a client certificate and a SASL password, as those of "troupe help production" do.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"troupe/wire"
-	"troupe/wire/client"
 	"troupe/wire/ctxtime"
 )
 
@@ -47,21 +46,20 @@ type Lock struct {
 	lease lease
 }
 
-// newHeldLock returns the Lock for a znode that has been granted, and keeps renewing its lease.
-func newHeldLock(c *Client, owner *session, znode string, token int64, granted lease) *Lock {
+// newHeldLock returns the Lock for a znode that has been granted on a connection, and keeps renewing its lease.
+func newHeldLock(c *Client, conn *connection, znode string, token int64, granted lease, leave func(context.Context, *connection) error) *Lock {
 	l := &Lock{client: c, znode: znode, token: token, lease: granted, renewed: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancelCause(c.lifetime)
-	l.release = sync.OnceValue(func() *cleanup {
-		return c.startCleanup(func(ctx context.Context, conn *connection) error { return deleteIfExists(ctx, conn, znode) })
-	})
+	l.release = sync.OnceValue(func() *cleanup { return c.startCleanup(leave) })
 	go l.cancelBeforeLeaseEnds()
-	stopWatchingSession := context.AfterFunc(owner.alive, func() {
+	conn.session.leases.add(l, conn)
+	stopWatchingSession := context.AfterFunc(conn.session.alive, func() {
 		if c.lifetime.Err() == nil {
 			l.cancel(errSessionExpired)
 		}
 	})
 	go func() {
-		l.cancel(l.renewUntilLost())
+		l.lose(l.watchZnode())
 		stopWatchingSession()
 		if errors.Is(context.Cause(l.ctx), ErrLost) {
 			// The session may survive. A holder that never calls Unlock must not block the others for longer than a crashed one.
@@ -123,65 +121,43 @@ func (l *Lock) Unlock(ctx context.Context) error {
 	return l.release().wait(ctx)
 }
 
-// renewUntilLost extends the lease, and watches the holder's znode. It returns why the holder must stop.
-func (l *Lock) renewUntilLost() error {
+// watchZnode returns when the lock has ended, or a server refuses to read its znode.
+func (l *Lock) watchZnode() error {
 	changes := l.client.events.subscribe(l.znode, 0)
 	defer changes.cancel()
-	firstConnection := true
-	err := l.client.retry(l.ctx, func(conn *connection) error {
-		due := !firstConnection // the grant was the first renewal
-		firstConnection = false
+	return l.client.retry(l.ctx, func(conn *connection) error {
 		for {
-			if due {
-				if err := l.renew(conn); err != nil {
-					return err
-				}
-			}
-			err := conn.dropIfSlower(holderReplyTimeout(conn), func() error {
-				_, _, err := conn.Get(l.ctx, l.znode, true)
-				return err
-			})
-			if err != nil {
+			if _, _, err := conn.Get(l.ctx, l.znode, true); err != nil {
 				return err
 			}
-			interval, cancel := context.WithTimeout(l.ctx, lease{sessionTimeout: conn.SessionTimeout()}.renewalInterval())
-			_, err = changes.next(interval, conn)
-			cancel()
-			if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := changes.next(l.ctx, conn); err != nil {
 				return err
 			}
-			due = true
 		}
 	})
-	if errors.Is(err, wire.NoNode) {
-		return errZnodeDeleted
-	}
-	return fmt.Errorf("%w: %w", ErrLost, err)
 }
 
-// holderReplyTimeout is how long a holder waits for a reply. It leaves time to try two more servers before the lease ends.
-func holderReplyTimeout(conn *connection) time.Duration { return conn.SessionTimeout() / 8 }
-
-// renew has a quorum confirm that the holder's znode exists, and extends the lease.
-func (l *Lock) renew(conn *connection) error {
-	sent := leaseNow()
-	err := conn.dropIfSlower(holderReplyTimeout(conn), func() (err error) {
-		_, err = conn.Multi(l.ctx, &wire.Check{Path: l.znode, Version: client.AnyVersion})
-		return err
-	})
-	if err != nil {
-		return err
+// lose ends the lock because a request for its znode has failed, unless it has ended already.
+func (l *Lock) lose(failure error) {
+	switch {
+	case l.client.lifetime.Err() != nil: // which reaches the lock with its own cause
+	case errors.Is(failure, wire.NoNode):
+		l.cancel(errZnodeDeleted)
+	default:
+		l.cancel(fmt.Errorf("%w: %w", ErrLost, failure))
 	}
-	next := lease{start: conn.leaseStart(sent), sessionTimeout: conn.SessionTimeout()}
+}
+
+// extend replaces the lease, unless the lock has ended.
+func (l *Lock) extend(next lease) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ctx.Err() != nil {
-		return context.Cause(l.ctx)
+		return
 	}
 	l.lease = next
 	select {
 	case l.renewed <- struct{}{}:
 	default:
 	}
-	return nil
 }

@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/client"
 	"troupe/wire/ctxtime"
 )
 
@@ -24,7 +26,7 @@ const InstancePrefix = "instance-"
 type Registration struct {
 	client *Client
 	znode  string
-	data   []byte
+	data   atomic.Pointer[[]byte]
 	ctx    context.Context // ends with the registration
 	cancel context.CancelFunc
 	remove func() *cleanup // deletes the znode, once
@@ -37,11 +39,12 @@ func (c *Client) Register(ctx context.Context, servicePath string, data []byte) 
 	if err := checkPath(servicePath); err != nil {
 		return nil, err
 	}
-	if len(data) > maxDataBytes {
-		return nil, fmt.Errorf("the instance's data have %d bytes; want at most %d", len(data), maxDataBytes)
+	if err := checkInstanceData(data); err != nil {
+		return nil, err
 	}
 	name := fmt.Sprintf("%s%s-%d-%x", InstancePrefix, strings.Map(keepHostnameRune, hostname()), os.Getpid(), randomBytes(4))
-	r := &Registration{client: c, znode: path.Join(servicePath, name), data: bytes.Clone(data)}
+	r := &Registration{client: c, znode: path.Join(servicePath, name)}
+	r.data.Store(new(bytes.Clone(data)))
 	r.ctx, r.cancel = context.WithCancel(c.lifetime)
 	var maintaining sync.WaitGroup
 	r.remove = sync.OnceValue(func() *cleanup {
@@ -59,6 +62,13 @@ func (c *Client) Register(ctx context.Context, servicePath string, data []byte) 
 	return r, nil
 }
 
+func checkInstanceData(data []byte) error {
+	if len(data) > maxDataBytes {
+		return fmt.Errorf("the instance's data have %d bytes; want at most %d", len(data), maxDataBytes)
+	}
+	return nil
+}
+
 func keepHostnameRune(r rune) rune {
 	if r <= ' ' || r > '~' || r == '/' {
 		return '_'
@@ -69,6 +79,27 @@ func keepHostnameRune(r rune) rune {
 // Path returns the path of the instance's znode, which stays the same in every session.
 func (r *Registration) Path() string { return r.znode }
 
+// Update replaces the entry's data, without removing the entry. An entry that is created again gets these data too. After an
+// error, the entry may have the old data or the new ones. Do not call Update from several goroutines at once.
+func (r *Registration) Update(ctx context.Context, data []byte) error {
+	if err := checkInstanceData(data); err != nil {
+		return err
+	}
+	r.data.Store(new(bytes.Clone(data)))
+	return r.client.retry(ctx, func(conn *connection) error {
+		for r.ctx.Err() == nil {
+			// Only this client writes the entry, so it may repeat the write.
+			if _, err := conn.Set(ctx, r.znode, data, client.AnyVersion); !errors.Is(err, wire.NoNode) {
+				return err
+			}
+			if err := ctxtime.Sleep(ctx, 5*retryPause); err != nil { // while maintain creates the entry
+				return err
+			}
+		}
+		return errors.New("the instance is deregistered")
+	})
+}
+
 // Deregister removes the entry. If ctx ends before the servers confirm that, the client keeps trying in the background.
 func (r *Registration) Deregister(ctx context.Context) error {
 	r.cancel()
@@ -77,10 +108,11 @@ func (r *Registration) Deregister(ctx context.Context) error {
 
 // create creates the entry. Its name is unique, so an existing znode is the result of an earlier attempt.
 func (r *Registration) create(ctx context.Context, conn *connection) error {
-	if _, err := r.client.createWithParents(ctx, conn, r.znode, r.data, wire.ModeEphemeral); !errors.Is(err, wire.NodeExists) {
-		return err
+	_, _, err := r.client.createEphemeral(ctx, conn, r.znode, *r.data.Load(), wire.ModeEphemeral, r.client.aclBelow)
+	if errors.Is(err, wire.NodeExists) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // maintain creates the entry whenever it is missing. It also retries after a refusal, since a full quota or a wrong ACL

@@ -24,6 +24,7 @@ type treeCache struct {
 
 type cachedZnode struct {
 	data     []byte
+	version  int32
 	children []string // sorted
 }
 
@@ -71,7 +72,9 @@ func (t *treeCache) refresh(ctx context.Context, conn *connection, changed []str
 // read reads and watches one znode. If the root is missing, it watches for the root's creation.
 func (t *treeCache) read(ctx context.Context, conn *connection, znode string) (result cachedZnode, err error) {
 	for {
-		result.data, _, err = conn.Get(ctx, znode, true)
+		var stat wire.Stat
+		result.data, stat, err = conn.Get(ctx, znode, true)
+		result.version = stat.Version
 		if err == nil && t.levelOf(znode) < t.depth {
 			result.children, _, err = conn.Children(ctx, znode, true)
 			slices.Sort(result.children)

@@ -7,12 +7,16 @@ import (
 	"iter"
 	"maps"
 	"math"
+	"slices"
+
+	"troupe/wire"
 )
 
-// Value is the state of a watched znode.
+// Value is the state of a znode.
 type Value struct {
-	Exists bool
-	Data   []byte
+	Exists  bool
+	Data    []byte
+	Version int32 // of the data, for Client.Set
 }
 
 // WatchValue yields a znode's value at once, and again after each change. The znode need not exist.
@@ -22,18 +26,33 @@ type Value struct {
 // wire.NoAuth. The caller must not modify the yielded data.
 func (c *Client) WatchValue(ctx context.Context, znode string) iter.Seq2[Value, error] {
 	return func(yield func(Value, error) bool) {
-		same := func(a, b Value) bool { return a.Exists == b.Exists && bytes.Equal(a.Data, b.Data) }
+		same := func(a, b Value) bool {
+			return a.Exists == b.Exists && a.Version == b.Version && bytes.Equal(a.Data, b.Data)
+		}
 		cache := &treeCache{root: znode}
 		watch(ctx, c, znode, cache.depth, same, func(conn *connection, changed []string) (Value, error) {
 			err := cache.refresh(ctx, conn, changed)
 			cached, exists := cache.znodes[znode]
-			return Value{Exists: exists, Data: cached.data}, err
+			return Value{Exists: exists, Data: cached.data, Version: cached.version}, err
 		})(yield)
 	}
 }
 
+// WatchChildren is like WatchValue for the sorted names of a znode's children. A missing znode has none.
+func (c *Client) WatchChildren(ctx context.Context, znode string) iter.Seq2[[]string, error] {
+	return watch(ctx, c, znode, 0, slices.Equal, func(conn *connection, _ []string) ([]string, error) {
+		names, err := watchChildren(ctx, conn, znode)
+		if errors.Is(err, wire.NoNode) {
+			return nil, nil
+		}
+		slices.Sort(names)
+		return names, err
+	})
+}
+
 // WatchTree is like WatchValue for a znode and all its descendants. It yields their data by path; the map is empty if
 // the znode does not exist. The znodes are read one by one, so a map may show a part of a multi, and the next map the rest.
+// Each change copies the map, so use WatchChanges for a large tree.
 func (c *Client) WatchTree(ctx context.Context, root string) iter.Seq2[map[string][]byte, error] {
 	return func(yield func(map[string][]byte, error) bool) {
 		same := func(a, b map[string][]byte) bool { return maps.EqualFunc(a, b, bytes.Equal) }

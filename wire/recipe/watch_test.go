@@ -30,11 +30,11 @@ func TestWatchValue_CatchesUpAfterOutageAndExpiry(t *testing.T) {
 	conn(t, c).Abandon()
 	set(t, writer, "/config", "2")
 	net.partitioned.Store(false)
-	expect(recipe.Value{Exists: true, Data: []byte("2")})
+	expect(recipe.Value{Exists: true, Data: []byte("2"), Version: 1})
 
 	server.EndSession(sessionOf(t, c))
 	set(t, writer, "/config", "3")
-	expect(recipe.Value{Exists: true, Data: []byte("3")})
+	expect(recipe.Value{Exists: true, Data: []byte("3"), Version: 2})
 	remove(t, writer, "/config")
 	expect(recipe.Value{})
 }
