@@ -13,6 +13,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/zktest"
 	"troupe/cmd/troupe/cmdutil/output"
 )
@@ -37,7 +38,7 @@ func TestPutAndCat_KeepEveryByte(t *testing.T) {
 	for i := range everyByte {
 		everyByte[i] = byte(i)
 	}
-	for i, data := range []string{"", "a=1\n\n", "no newline", "\ufeffa=\"1\"\r\n", "null", "-v %s", string(everyByte), strings.Repeat("x", 1e6)} {
+	for i, data := range []string{"a=1\n\n", "no newline", "\ufeffa=\"1\"\r\n", "null", "-v %s", string(everyByte), strings.Repeat("x", 1e6)} {
 		for _, path := range []string{fmt.Sprintf("/new/%d/app", i), "/updated"} {
 			if out, errs, err := runOnce(t.Context(), server, strings.NewReader(data), "put", path); out+errs != "" || err != nil {
 				t.Fatalf("put %s printed %q and %q, error %v", path, out, errs, err)
@@ -52,29 +53,65 @@ func TestPutAndCat_KeepEveryByte(t *testing.T) {
 	expectData(t, server, "/new", "")
 }
 
-func TestPut_WarnsOfLikelyMistakesAndStoresTheValue(t *testing.T) {
+func TestPut_RefusesLikelyMistakes(t *testing.T) {
 	server := zktest.Start(t).Addr()
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("app.conf", []byte("a=1"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct{ value, warning string }{
-		{"", ""},
-		{"app.conf", `warning: stored the name of the file "app.conf"`},
-		{"", "warning: the data is empty, and has replaced the 8-byte value"},
-		{"", ""},
-		{"app.conf\n", `warning: stored the name of the file "app.conf"`},
-		{"other.conf", ""},
-		{".", ""},
+	require.NoError(t, os.WriteFile("app.conf", []byte("a=1"), 0o600))
+	null, err := os.Open(os.DevNull)
+	require.NoError(t, err)
+	defer null.Close()
+	for _, c := range []struct {
+		args          []string
+		in            io.Reader
+		refusal, want string
+	}{
+		{args: []string{"/a"}, in: null},
+		{args: []string{"/a"}, in: strings.NewReader("")},
+		{args: []string{"/a", "other.conf"}, want: "other.conf"},
+		{args: []string{"/new"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},
+		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},
+		{args: []string{"/a"}, in: null, refusal: "the input is empty", want: "other.conf"},
+		{args: []string{"/a", "app.conf"}, refusal: "printf %s NAME | troupe cli put PATH", want: "other.conf"},
+		{args: []string{"/a"}, in: strings.NewReader("app.conf"), want: "app.conf"},
+		{args: []string{"/a", "."}, want: "."},
+		{args: []string{"/a", ""}},
 	} {
-		for _, args := range [][]string{{"put", "/input"}, {"put", "/argument", c.value}} {
-			out, errs, err := runOnce(t.Context(), server, strings.NewReader(c.value), args...)
-			if out != "" || err != nil || !strings.HasPrefix(errs, c.warning) || (errs == "") != (c.warning == "") {
-				t.Errorf("%q with %q printed %q and %q, error %v; want the warning %q", args, c.value, out, errs, err, c.warning)
-			}
-			expectData(t, server, args[1], c.value)
+		_, errs, err := runOnce(t.Context(), server, c.in, append([]string{"put"}, c.args...)...)
+		if (err == nil) != (c.refusal == "") || !strings.Contains(errs, c.refusal) {
+			t.Errorf("put %q printed %q, error %v; want the refusal %q", c.args, errs, err, c.refusal)
+		}
+		expectData(t, server, "/a", c.want)
+	}
+}
+
+func TestPut_CreatesNothingMoreOpenThanItsParent(t *testing.T) {
+	const ann = "addauth digest ann:pw\n"
+	cases := []scriptCase{{script: "put /open/a 1\ngetAcl /open/a", stdout: "'world,'anyone\n: cdrwa\n"}}
+	for _, perms := range []string{"cdrwa", "cdr", "c"} { // the ACL is visible, masked, and unreadable
+		root := "/" + perms
+		script := fmt.Sprintf("create %[1]s x auth::%[2]s\nput %[1]s/a/b 1\nput %[1]s/a/b 2\ncreate -p %[1]s/c/d\ncat %[1]s/a/b", root, perms)
+		cases = append(cases, scriptCase{script: ann + script, stdout: "Created " + root + "\nCreated " + root + "/c/d\n2"})
+		for _, znode := range []string{"/a", "/a/b", "/c"} {
+			cases = append(cases, scriptCase{script: "cat " + root + znode, stderr: "Insufficient permission", fails: true})
 		}
 	}
+	checkScripts(t, zktest.Start(t).Addr(), append(cases, []scriptCase{
+		{script: "create /drop x world:anyone:c\nput /drop/a 1", stdout: "Created /drop\n", stderr: "explicit ACL", fails: true},
+		{script: "put --acl world:anyone:r /drop/a 1\ncat /drop/a", stdout: "1"},
+		{script: "put --acl world:anyone /open/a 2", stderr: "want scheme:id:permissions", fails: true},
+		{script: ann + "put --acl auth::rw /open/a secret\nput --acl auth::rw /open/a again\ncat /open/a", stdout: "again"},
+		{script: "cat /open/a", stderr: "Insufficient permission", fails: true},
+		{script: ann + "setAcl /zookeeper/quota auth::cdrwa,world:anyone:r\nsetquota -n 9 /open"},
+		{script: "set /zookeeper/quota/open/zookeeper_limits count=1", stderr: "Insufficient permission", fails: true},
+	}...))
+}
+
+func TestSetACL_ReachesTheWholeSubtreeWhetherItTakesOrGivesAccess(t *testing.T) {
+	checkScripts(t, zktest.Start(t).Addr(), []scriptCase{
+		{script: "put /a/b/c/d 1\nsetAcl /a/b world:anyone:a\nsetAcl -R /a world:anyone:ra\ngetAcl /a/b/c/d", stdout: "'world,'anyone\n: ra\n"},
+		{script: "setAcl -R /a ip:192.0.2.1:r"},
+		{script: "cat /a/b/c/d", stderr: "Insufficient permission", fails: true},
+	})
 }
 
 func TestPut_EmptiesAZnodeThatItMayNotRead(t *testing.T) {
@@ -96,7 +133,7 @@ func TestPut_ChangesNothingWhenItFails(t *testing.T) {
 	}{
 		{"put -v 0 /app new", nil, "version No is not valid : /app"},
 		{"put -v 0 /missing/app new", nil, "Node does not exist: /missing/app"},
-		{"put /app two words", nil, "put [-v version] path [data]"},
+		{"put /app two words", nil, "put [-v version] [--acl acl] path [data]"},
 		{"put app", nil, "Path must start with /"},
 		{"put /app", io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errors.New("bad disk"))), "bad disk"},
 		{"put /missing/app", bytes.NewReader(make([]byte, 2<<20)), "jute.maxbuffer"},

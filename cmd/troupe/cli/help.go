@@ -23,7 +23,7 @@ config -c`,
 	"connect": `Close the session, and connect to another server.
 connect 127.0.0.1:2182`,
 	"create": `Create a znode. Without -p, its parent has to exist.
-  -p         create missing parents, empty and open to everybody; without data, succeed if the znode exists
+  -p         create missing parents, empty and with their parent's ACL; without data, succeed if the znode exists
   -s         sequential: the server adds a number of ten digits to the name
   -e         ephemeral: the znode is deleted when this session ends
   -c         container: the server deletes the znode some time after its last child
@@ -82,8 +82,9 @@ listquota /app`,
 ls -R /app`,
 	"printwatches": `Turn the printing of watch events on or off. Without an argument, show the setting.
 printwatches off`,
-	"put": `Store data in a znode. A missing znode and its parents are created, open to everybody.
+	"put": `Store data in a znode. A missing znode and its parents are created, with their parent's ACL.
   -v <version>   only if the znode exists, and its data have this version
+  -acl <acl>     the znode's ACL, such as sasl:app:cdrwa; it also replaces that of an existing znode
   data           without it, 'troupe cli put PATH <FILE' stores exactly the bytes of the standard input
 put /config/app "workers=4"`,
 	"quit": `Close the session and exit the shell.

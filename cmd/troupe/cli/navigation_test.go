@@ -75,10 +75,11 @@ func TestCd_ShowsInThePromptAndInCompletions(t *testing.T) {
 	}
 }
 
-func TestSet_WarnsOfIgnoredArguments(t *testing.T) {
+func TestSet_RefusesSurplusWords(t *testing.T) {
 	checkScripts(t, inmemory.Start(t).Addr(), []scriptCase{
 		{script: "put /a 1\nset /a '{\"x\": 2}' -v 0\ncat /a", stdout: `{"x": 2}`},
-		{script: "set /a {\"x\": 2}\ncat /a", stdout: `{"x":`, stderr: "warning: only the first word"},
+		{script: "set /a {\"x\": 3}", stderr: "the data has several words", fails: true},
+		{script: "cat /a", stdout: `{"x": 2}`},
 	})
 }
 

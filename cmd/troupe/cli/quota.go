@@ -247,7 +247,7 @@ func (c *invocation) storeLimit(at, key string, value int64) (quota, error) {
 }
 
 func (c *invocation) createMissing(path string, data []byte) error {
-	_, err := c.Absolute().Create(c.ctx, path, data, wire.OpenACL, wire.ModePersistent)
+	err := createInheriting(c, c.Absolute(), path, data, nil)
 	if errors.Is(err, wire.NodeExists) {
 		return nil
 	}

@@ -139,3 +139,10 @@ func isRunnable(pid int) bool {
 	stat, err := proc.Stat(pid)
 	return err == nil && stat.State == "R"
 }
+
+// MaySignalAnyUser reports whether this process may signal the processes of other users.
+func MaySignalAnyUser() bool {
+	var sets [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	return err == nil && sets[0].Effective&(1<<unix.CAP_KILL) != 0
+}

@@ -21,3 +21,6 @@ func armGroupKiller(*Witness) groupKiller     { return nil }
 func hasRunningChildren() bool                { return false }
 func isRunnable(int) bool                     { return false }
 func listeningPorts([]job.Process) []int      { return nil }
+
+// MaySignalAnyUser reports whether this process may signal the processes of other users.
+func MaySignalAnyUser() bool { return os.Geteuid() == 0 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/cmdutil/acltext"
 	"troupe/wire"
 	"troupe/wire/recipe"
 )
@@ -13,8 +14,8 @@ import (
 // warnIfUnprotected reports a path that existed before, and lets anybody do what --acl is meant to prevent. That path's ACL
 // decides who may add and delete its children. It is not changed, because other applications may depend on it.
 func (f *connectFlags) warnIfUnprotected(ctx context.Context, cmd *cobra.Command, c *recipe.Client, path string) {
-	wanted, err := parseACL(f.acl)
-	denied := (wire.PermCreate | wire.PermDelete | wire.PermAdmin) &^ permsOfAnybody(wanted)
+	wanted, err := acltext.Parse(f.acl)
+	denied := (wire.PermCreate | wire.PermDelete | wire.PermAdmin) &^ acltext.PermsOfAnybody(wanted)
 	if err != nil || denied == 0 {
 		return
 	}
@@ -25,17 +26,8 @@ func (f *connectFlags) warnIfUnprotected(ctx context.Context, cmd *cobra.Command
 	if err != nil {
 		return
 	}
-	if existing, _, err := conn.GetACL(ctx, path); err == nil && permsOfAnybody(existing)&denied != 0 {
+	if existing, _, err := conn.GetACL(ctx, path); err == nil && acltext.PermsOfAnybody(existing)&denied != 0 {
 		notef(cmd, "--acl does not protect %s, which exists already with world:anyone:%s; change that with 'troupe cli setAcl'",
-			path, permsOfAnybody(existing).Letters())
+			path, acltext.PermsOfAnybody(existing).Letters())
 	}
-}
-
-func permsOfAnybody(acl []wire.ACL) (perms wire.Perm) {
-	for _, entry := range acl {
-		if entry.ID == wire.OpenACL[0].ID {
-			perms |= entry.Perms
-		}
-	}
-	return perms
 }

@@ -78,7 +78,7 @@ func (d *instanceDriver) perform(effects []instance.Effect) {
 		case instance.Finish:
 			d.finished = true
 			d.stopChecks()
-			if d.entry.removal()(e.Timeout) != nil {
+			if d.entry.removal()(e.Timeout+3*d.entry.client.RoundTrip()) != nil {
 				d.entry.notef("no server has confirmed the removal of the entry below %s; it disappears when the session has expired", d.path)
 			}
 		}

@@ -30,7 +30,7 @@ if this process is. Signals to the process group, such as Ctrl-C, reach the comm
 as under flock, and a signal to this process alone goes to the command's main
 process. Processes that the command leaves behind keep the lock held, and are
 stopped after --grace. --keep-daemons exempts daemons, once the command has exited
-by itself.
+by itself. A command that could not be stopped, such as one under sudo, is refused.
 See 'troupe help wrapped-commands'.
 
 $TROUPE_FENCING_TOKEN is a number that grows with each grant. Only that token
@@ -88,6 +88,10 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 	l.noWait = l.noWait || cmd.Flags().Changed("wait") && l.wait == 0
 	if err := l.prepare(cmd, args); err != nil {
 		return err
+	}
+	if err := refuseUnstoppable(l.command.Args); err != nil {
+		l.stopWatchingSignals()
+		return l.failure(err)
 	}
 	var client *recipe.Client
 	var lock *recipe.Lock
@@ -174,7 +178,8 @@ func (l *lockCommand) timeoutError(reason error) error {
 
 // release releases the lock, and ends the session.
 func release(client *recipe.Client, lock *recipe.Lock) error {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout+time.Second) // with time to leave a partitioned server
+	timeout := closeTimeout + time.Second + 3*client.RoundTrip() // with time to leave a partitioned server
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	err := lock.Unlock(ctx) // unlike Close, this waits for a connection
 	_ = client.Close(ctx)   // a session that holds nothing may as well expire

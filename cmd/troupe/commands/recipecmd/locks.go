@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"path"
 	"strconv"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
+	"troupe/wire/treewalk"
 )
 
 const locksHelp = `Show the holders and the waiters of the lock at PATH, or of all locks below PATH,
@@ -87,36 +88,34 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 		return nil, err
 	}
 	defer closeSession(client, closeTimeout) // the session holds nothing, and may as well expire
+	ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(flags.sessionTimeout))
+	defer cancel()
+	conn, err := client.Conn(ctx)
+	if err == nil {
+		err = conn.Sync(ctx, root) // a follower may not have seen the last grant yet
+	}
+	if err != nil {
+		return nil, err
+	}
+	// The client drops a connection that has stopped answering, so the walk needs no deadline.
+	r := &lockReader{ctx: cmd.Context(), conn: conn, children: map[string]childList{}, znodes: map[string]contenderZnode{}}
 	rows, taken := []contenderRow{}, make(map[string]bool)
-	read := func(znode string) (contenders []contenderRow, children []string, err error) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(flags.sessionTimeout))
-		defer cancel()
-		conn, err := client.Conn(ctx)
-		if err == nil && znode == root { // a follower may not have seen the last grant yet
-			err = conn.Sync(ctx, root)
+	err = treewalk.Walk(&lockEntry{Path: root}, lockBatchSize, r.readAhead, func(e *lockEntry) error {
+		defer delete(r.children, e.Path)
+		defer delete(r.znodes, e.Path)
+		if taken[e.Path] || taken[path.Dir(e.Path)] {
+			return nil
 		}
-		if err != nil {
-			return nil, nil, err
-		}
-		return readLock(ctx, conn, znode, taken)
-	}
-	for pending := []string{root}; len(pending) > 0; {
-		znode := pending[len(pending)-1]
-		pending = pending[:len(pending)-1]
-		if taken[znode] {
-			continue
-		}
-		contenders, children, err := read(znode)
-		if errors.Is(err, wire.NoAuth) && znode != root {
-			notef(cmd, "skipping %s: its ACL forbids reading it", znode)
-		} else if err != nil && !errors.Is(err, wire.NoNode) {
-			return nil, err
-		}
-		slices.Reverse(children)
-		pending = append(pending, children...)
+		contenders, err := r.readLock(e.Path, taken)
 		rows = append(rows, contenders...)
-	}
-	return rows, nil
+		if errors.Is(err, wire.NoAuth) && e.Path != root {
+			notef(cmd, "skipping %s: its ACL forbids reading it", e.Path)
+		} else if !errors.Is(err, wire.NoNode) {
+			return err
+		}
+		return nil
+	})
+	return rows, err
 }
 
 func printContenders(out io.Writer, rows []contenderRow) error {

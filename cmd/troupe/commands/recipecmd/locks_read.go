@@ -1,6 +1,7 @@
 package recipecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,36 +12,80 @@ import (
 	"troupe/wire/client"
 	"troupe/wire/lockqueue"
 	"troupe/wire/recipe"
+	"troupe/wire/treewalk"
 )
 
-// lockReader reads one lock through a session, and each of its contenders only once.
+// lockReader reads locks through a session. It reads many znodes at once, and keeps the replies until they are used.
 type lockReader struct {
-	ctx    context.Context
-	conn   *client.Conn
-	znodes map[string]contenderZnode
+	ctx      context.Context
+	conn     *client.Conn
+	children map[string]childList
+	znodes   map[string]contenderZnode
+}
+
+type childList struct {
+	names []string
+	err   error
 }
 
 type contenderZnode struct {
 	data []byte
 	stat wire.Stat
+	err  error
 }
+
+type lockEntry = treewalk.Entry[struct{}]
+
+// readAhead lists znodes, and reads the children that are named like contenders.
+func (r *lockReader) readAhead(batch []*lockEntry) error {
+	var contenders []*lockEntry
+	err := treewalk.Pipeline(r.ctx, r.conn, batch, func(e *lockEntry) []wire.Request { return []wire.Request{&wire.GetChildren{Path: e.Path}} },
+		func(e *lockEntry, reply client.Reply) {
+			body, err := reply.Body()
+			list := childList{err: err}
+			if children, ok := body.(*wire.NamesReply); ok {
+				list.names = slices.Sorted(slices.Values(children.Names))
+			}
+			r.children[e.Path] = list
+			for _, name := range list.names {
+				if child := e.AddChild(name); lockqueue.IsQueued(name) {
+					contenders = append(contenders, child)
+				}
+			}
+		})
+	for some := range slices.Chunk(contenders, lockBatchSize) {
+		err = cmp.Or(err, treewalk.Pipeline(r.ctx, r.conn, some, func(e *lockEntry) []wire.Request { return []wire.Request{&wire.GetData{Path: e.Path}} },
+			func(e *lockEntry, reply client.Reply) {
+				body, err := reply.Body()
+				znode := contenderZnode{err: err}
+				if data, ok := body.(*wire.DataReply); ok {
+					znode.data, znode.stat = slices.Clone(data.Data), data.Stat
+				}
+				r.znodes[e.Path] = znode
+			}))
+	}
+	return err
+}
+
+const lockBatchSize = 500
 
 // Stat implements lockqueue.Tree.
 func (r *lockReader) Stat(znode string) (wire.Stat, error) {
-	if _, known := r.znodes[znode]; !known {
-		data, stat, err := r.conn.Get(r.ctx, znode, false)
-		if err != nil {
-			return wire.Stat{}, err
-		}
-		r.znodes[znode] = contenderZnode{data, stat}
+	z, known := r.znodes[znode]
+	if !known {
+		z.data, z.stat, z.err = r.conn.Get(r.ctx, znode, false)
+		r.znodes[znode] = z
 	}
-	return r.znodes[znode].stat, nil
+	return z.stat, z.err
 }
 
 // Children implements lockqueue.Tree.
 func (r *lockReader) Children(znode string) ([]string, error) {
-	names, _, err := r.conn.Children(r.ctx, znode, false)
-	return names, err
+	list, known := r.children[znode]
+	if !known {
+		list.names, _, list.err = r.conn.Children(r.ctx, znode, false)
+	}
+	return list.names, list.err
 }
 
 // withoutBystanders leaves out the contenders that have gone meanwhile, so that the next in line holds the lock, and the
@@ -65,22 +110,22 @@ func (r *lockReader) withoutBystanders(parent string, names []string) (kept []st
 	return kept, nil
 }
 
-// readLock returns a znode's contenders and the sorted paths of its children. It adds the znodes of the lock to taken.
-func readLock(ctx context.Context, conn *client.Conn, znode string, taken map[string]bool) (rows []contenderRow, children []string, err error) {
-	r := &lockReader{ctx: ctx, conn: conn, znodes: make(map[string]contenderZnode)}
-	names, err := r.Children(znode)
+// readLock returns a znode's contenders. It adds the znodes of the lock to taken.
+func (r *lockReader) readLock(znode string, taken map[string]bool) (rows []contenderRow, err error) {
+	all, err := r.Children(znode)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	for _, name := range slices.Sorted(slices.Values(names)) {
-		children = append(children, path.Join(znode, name))
-	}
-	if names, err = r.withoutBystanders(znode, names); err != nil {
-		return nil, slices.DeleteFunc(children, func(child string) bool { return lockqueue.IsQueued(path.Base(child)) }), err
+	names, err := r.withoutBystanders(znode, all)
+	if err != nil {
+		for _, name := range all { // the lock is reported once, and not with each contender
+			taken[path.Join(znode, name)] = lockqueue.IsQueued(name)
+		}
+		return nil, err
 	}
 	lock, err := lockqueue.Read(r, znode, names)
 	if err != nil {
-		return nil, children, err
+		return nil, err
 	}
 	for _, part := range slices.Concat(lock.Parts, lock.Holders, lock.Waiters) {
 		taken[part] = true
@@ -91,7 +136,7 @@ func readLock(ctx context.Context, conn *client.Conn, znode string, taken map[st
 			continue
 		}
 		if err != nil {
-			return nil, children, err
+			return nil, err
 		}
 		p := lockqueue.Identify(r.znodes[contender].data)
 		row := contenderRow{Lock: znode, Znode: contender, State: "waiting", Limit: lockqueue.Limit(path.Base(contender)), Token: int64(stat.Czxid),
@@ -104,5 +149,5 @@ func readLock(ctx context.Context, conn *client.Conn, znode string, taken map[st
 		}
 		rows = append(rows, row)
 	}
-	return rows, children, nil
+	return rows, nil
 }
