@@ -71,7 +71,7 @@ func (l *lostWritesReports) ReportLostWrites(reports []peermsg.LostWrites) {
 	for _, r := range l.mergeLostWrites(reports) {
 		event.Event{Type: event.WritesLost, Time: time.UnixMilli(r.FoundAt), Server: r.Server, Detail: fmt.Sprint("up to zxid ", r.Zxid),
 			Key: fmt.Sprint("writes lost ", r.LossID)}.Emit(l.o.Events, l.o.Log).
-			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r, nil)))
+			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r, nil, "")))
 	}
 	l.actors.diskUsers.Go(l.storeLostWritesOrWarn)
 }
@@ -92,7 +92,8 @@ func (l *lostWritesReports) mergeLostWrites(reports []peermsg.LostWrites) (added
 
 // updateWarning needs the mutex update.
 func (l *lostWritesReports) updateWarning() {
-	l.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(node.Unacknowledged(l.o.State.LostWrites()), l.o.State.KeptCopies()))
+	open := node.Unacknowledged(l.o.State.LostWrites())
+	l.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(open, l.o.State.KeptCopies(), l.o.Config.File))
 }
 
 func (l *lostWritesReports) storeLostWrites() error {
@@ -127,13 +128,13 @@ func (a *membersActor) onAcknowledgeLostWrites(c actor.Context) {
 }
 
 // lostWritesWarning returns the warning about unacknowledged reports, or the zero Reason if there are none.
-func lostWritesWarning(open []peermsg.LostWrites, copies []peermsg.KeptCopy) health.Reason {
+func lostWritesWarning(open []peermsg.LostWrites, copies []peermsg.KeptCopy, configFile string) health.Reason {
 	if len(open) == 0 {
 		return health.Reason{}
 	}
 	var losses []string
 	for _, r := range open[:min(len(open), maxDescribedLosses)] {
-		losses = append(losses, describeLoss(r, copies))
+		losses = append(losses, describeLoss(r, copies, configFile))
 	}
 	if more := len(open) - len(losses); more > 0 {
 		losses = append(losses, fmt.Sprintf("and %d more", more))
@@ -141,21 +142,28 @@ func lostWritesWarning(open []peermsg.LostWrites, copies []peermsg.KeptCopy) hea
 	return reason.WritesLost.New(strings.Join(losses, "; "))
 }
 
-// describeLoss describes a report. Once its server has made the copy, that says where the loss begins, and how to list it.
-func describeLoss(r peermsg.LostWrites, copies []peermsg.KeptCopy) string {
+// describeLoss describes a report. Once its server has made the copy, that says where the loss begins, and how to list and
+// redo it.
+func describeLoss(r peermsg.LostWrites, copies []peermsg.KeptCopy, configFile string) string {
 	var from, command string
 	i := slices.IndexFunc(copies, func(c peermsg.KeptCopy) bool {
 		return c.Cause == peermsg.CopyDiverged && c.Server == r.Server && c.Zxid == r.Zxid
 	})
 	if i >= 0 {
-		var fromFlag string
+		var fromFlag, restore string
+		dir := shellword.Quote(copies[i].Directory)
 		if first := copies[i].FirstLostZxid; first != 0 {
 			from = fmt.Sprintf(" from zxid %v", first)
 			fromFlag = fmt.Sprintf(" --from-zxid %v", first)
+			if configFile != "" {
+				configFile = " " + shellword.Quote(configFile)
+			}
+			lastCommon := max(first-1, 1) // 0 would mean no limit, and undo later writes
+			restore = fmt.Sprintf(", and bring them back with `troupe restore%s --from %s --zxid %v --path / --overwrite --unchanged-since %v --apply`",
+				configFile, dir, r.Zxid, lastCommon)
 		}
 		if !copies[i].Deleted {
-			command = fmt.Sprintf("; list them on its machine with `troupe log / --below --values --data %s%s --to-zxid %v`",
-				shellword.Quote(copies[i].Directory), fromFlag, r.Zxid)
+			command = fmt.Sprintf("; list them on its machine with `troupe log / --below --values --data %s%s --to-zxid %v`%s", dir, fromFlag, r.Zxid, restore)
 		}
 	}
 	return fmt.Sprintf("server %d had writes%s up to zxid %v, found at %s%s", r.Server, from, r.Zxid, time.UnixMilli(r.FoundAt).UTC().Format(time.RFC3339), command)

@@ -139,15 +139,15 @@ func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
 			}})
 			lost := e.loseWrites(logDir)
 			e.up(0)
-			report := e.awaitMatch(1, "from zxid (\\w+) up to zxid (\\w+),.* `(troupe log .* --data (\\S+) .*?)`")
+			report := e.awaitMatch(1, "from zxid (\\w+) up to zxid (\\w+),.* `(troupe log .* --data (\\S+) .*?)`.* `(troupe restore .* --unchanged-since (\\w+) .*?)`")
 			if report[2] != lost.last.String() {
 				t.Errorf("the report ends at %s, want %v", report[2], lost.last)
 			}
 			fillIn := strings.NewReplacer("0x20000000f", report[1], "0x200000036", report[2],
-				"/var/lib/troupe/troupe.before-20261228T071500Z", report[4], "/etc/troupe", e.Dir(0))
+				"/var/lib/troupe/troupe.before-20261228T071500Z", report[4], "/etc/troupe", e.Dir(1), "0x20000000e", report[6])
 			page := commandsOfLostWrites(t)
-			if len(page) != 4 || fillIn.Replace(page[0]) != report[3] {
-				t.Fatalf("the page has the commands %q, want four, and first %q", page, report[3])
+			if len(page) != 4 || fillIn.Replace(page[0]) != report[3] || fillIn.Replace(page[1]) != report[5] {
+				t.Fatalf("the page has the commands %q, want four, and first %q and %q", page, report[3], report[5])
 			}
 
 			listing := e.run(report[3])
@@ -163,11 +163,10 @@ func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
 				t.Errorf("compare does not find a lost value: %s", out)
 			}
 
-			e.run(fillIn.Replace(page[1]))
-			e.wantValues("/app-lost", lost.values)
-			printed := strings.Split(strings.TrimSpace(e.run(fillIn.Replace(page[2]))), "\n")
-			e.run(printed[len(printed)-1])
+			e.run(report[5])
 			e.wantValues("/app", lost.values)
+			e.run(fillIn.Replace(page[2]))
+			e.wantValues("/app-lost", lost.values)
 			e.run(fillIn.Replace(page[3]))
 			e.awaitReport(1, "no report is left", func(h health.Report) bool { return h.Status == health.Healthy && !warnsOfCopy(h) })
 		})

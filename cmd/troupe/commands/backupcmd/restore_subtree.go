@@ -67,9 +67,6 @@ func (r *subtreeRestore) run(cmd *cobra.Command, store *backup.Store, at backup.
 		if err != nil {
 			return nil, err
 		}
-		if warning := line.TimelineWarning(); warning != "" {
-			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-		}
 		r.timeline = line.SelectedTimeline()
 		x, err := line.ExtractSubtree(ctx, selection, cfg, o)
 		if err == nil && x.BackupEndsBeforeTarget {
@@ -191,6 +188,10 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 	nothingToKeep := isSettled(plan) && r.saveTo == ""
 	if r.apply || nothingToKeep {
 		return r.finish(cmd, plan, origin)
+	}
+	if x.History.Fork != nil && r.saveTo == "" { // the common zxid limits each new plan, so none is recorded
+		r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
+		return nil
 	}
 	origin.ClusterID = r.plan.ClusterID
 	origin.Unrestored += plan.UnverifiedCount

@@ -117,7 +117,7 @@ func TestImport_WritesNothingForInvalidFileOrDryRun(t *testing.T) {
 	cmdtest.Expect(t, 1, "NoNode", "export", "--path", "/a", "--server", s.Addr)
 	cmdtest.Expect(t, 0, "Applied: 1 created", "import", cmdtest.WriteConfig(t, good...), "--server", s.Addr)
 	good[2] = "  data: two"
-	cmdtest.Expect(t, 0, "1 differing and kept", "import", cmdtest.WriteConfig(t, good...), "--server", s.Addr)
+	cmdtest.Expect(t, 1, "1 znodes differ from the file, and were kept", "import", cmdtest.WriteConfig(t, good...), "--server", s.Addr)
 	cmdtest.Expect(t, 0, "0 created, 1 overwritten", "import", cmdtest.WriteConfig(t, good...), "--server", s.Addr, "--overwrite")
 	cmdtest.Expect(t, 0, "/:\n  acl: world:anyone:cdrwa\n  data: two\n", "export", "--path", "/", "--server", s.Addr+"/a")
 }

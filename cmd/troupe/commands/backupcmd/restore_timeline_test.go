@@ -9,9 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/alarms"
 	"troupe/bench/servers/s3test"
@@ -50,7 +48,7 @@ func wantTimeline(t *testing.T, want int, args ...string) restorePointJSON {
 }
 
 // Production has nightly backups, so the drill's timeline ends last.
-func TestRestore_BesideADrillWarnsOrAsksWhateverTheTargetHas(t *testing.T) {
+func TestRestore_BesideADrillAsksUnlessTheTargetIsTheDrill(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	production, drill, to := cmdtest.StartWithAdminPort(t), cmdtest.StartWithAdminPort(t), filepath.Join(t.TempDir(), "backup")
@@ -67,16 +65,10 @@ func TestRestore_BesideADrillWarnsOrAsksWhateverTheTargetHas(t *testing.T) {
 	trimTo(t, production, wire.Zxid(backedUp.Zxid))
 	createNumbered(t, production, "/late", 4)
 
-	for _, target := range []*servers.Server{production, drill} { // so far, this could be a failover
-		cmdtest.Expect(t, 0, "If it is only a drill, pass --timeline 1", "restore", cmdtest.ConfigOf(target), "--from", to, "--dry-run")
-	}
-	warnings := wantTimeline(t, 2, "--from", to).Warnings
-	_, lastBackedUp, err := cmdtest.Dial(t, cmdtest.OptionsOf(production.Addr)).Get(t.Context(), "/backed-up2", false)
-	require.NoError(t, err)
-	lastWrite := ", last write at " + time.UnixMilli(lastBackedUp.Mtime).UTC().Format("2006-01-02T15:04:05.000Z")
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "timeline 2 (selected): ") || !strings.HasSuffix(warnings[0], lastWrite) {
-		t.Errorf("warnings = %q, want one that names both timelines, and ends with %q", warnings, lastWrite)
-	}
+	// So far, this could be a failover.
+	cmdtest.Expect(t, 1, "a failover or only a drill. Choose one with --timeline", "restore", cmdtest.ConfigOf(production), "--from", to, "--dry-run")
+	cmdtest.Expect(t, 1, "a failover or only a drill", "restore", "--from", to, "--dry-run")
+	wantTimeline(t, 2, cmdtest.ConfigOf(drill), "--from", to)
 	got := wantTimeline(t, 1, cmdtest.ConfigOf(production), "--from", to, "--zxid", early.String())
 	if want := (backup.DiscardedWrites{Count: 7, Exact: true}); *got.Discarded != want {
 		t.Errorf("discarded writes = %+v, want %+v", *got.Discarded, want)
@@ -131,7 +123,10 @@ func TestRestore_TestServerFollowsARebuiltProduction(t *testing.T) {
 	wantTimeline(t, 1, "--from", to) // the same writes
 	createNumbered(t, rebuilt, "/new", 1)
 	cmdtest.Expect(t, 0, "transactions were added", "backup", cmdtest.ConfigOf(rebuilt), "--to", to)
-	cmdtest.Expect(t, 0, "Timeline: 2", "restore", cmdtest.ConfigOf(test), "--from", to, "--replace")
+	wantTimeline(t, 2, cmdtest.ConfigOf(rebuilt), "--from", to)
+	cmdtest.Expect(t, 1, "--timeline 2: ", "restore", cmdtest.ConfigOf(test), "--from", to, "--replace")
+	cmdtest.Expect(t, 0, "Timeline: 2", "restore", cmdtest.ConfigOf(test), "--from", to, "--replace", "--timeline", "2")
+	cmdtest.Expect(t, 0, "Timeline: 2", "restore", cmdtest.ConfigOf(test), "--from", to, "--replace") // its data now show its origin
 	cmdtest.Expect(t, 0, "/old1", "log", "/old1", "--data", to)
 	cmdtest.Restart(t, test)
 	cmdtest.Expect(t, 0, "new0", "cli", "-server", test.Addr, "ls", "/")

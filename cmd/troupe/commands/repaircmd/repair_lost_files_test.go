@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 
 	"troupe/actors/actortest/require"
@@ -35,7 +36,7 @@ func TestLostFiles_CommandsFindTheServerAndKeepItsData(t *testing.T) {
 		"emptied": func(data string) error { return os.RemoveAll(filepath.Join(data, "troupe")) },
 	}
 	for way, lose := range ways {
-		for _, remedy := range []string{"repair", "stop"} {
+		for _, remedy := range []string{"repair", "stop", "SIGTERM"} {
 			t.Run(way+"/"+remedy, func(t *testing.T) {
 				skipUnlessLostFilesAreFound(t)
 				s := cmdtest.StartWithAdminPort(t)
@@ -45,7 +46,11 @@ func TestLostFiles_CommandsFindTheServerAndKeepItsData(t *testing.T) {
 				wait.NoError(t, func() error { return lose(filepath.Join(s.Dir, "data")) })
 				cmdtest.Expect(t, 0, "Code: disk_lost", "status", cfg)
 				cmdtest.Expect(t, 1, fmt.Sprintf("process %d runs", s.Pid()), "check", cfg)
-				cmdtest.Expect(t, 0, "No write is lost", remedy, cfg)
+				if remedy == "SIGTERM" {
+					require.NoError(t, s.Signal(syscall.SIGTERM))
+				} else {
+					cmdtest.Expect(t, 0, "No write is lost", remedy, cfg)
+				}
 				if remedy == "repair" {
 					cmdtest.Expect(t, 0, "No damage was found", "repair", cfg)
 					cmdtest.Expect(t, 0, "Created /later", "cli", "-server", s.Addr, "create", "/later")

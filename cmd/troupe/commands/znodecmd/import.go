@@ -24,7 +24,7 @@ The whole file is validated first: a mistake is reported with its line, and
 nothing is written. Then the command prints a plan and applies it. It creates
 missing znodes, keeps existing ones unless you give --overwrite, skips
 ephemerals, and never deletes. It is not atomic; after an interruption, run it
-again.`
+again. The exit status is 1 if a znode that differs from the file was kept.`
 
 const importExample = `  troupe import app.yaml --server zoo1:2181 --dry-run
   troupe import app.yaml --server zoo1:2181 --overwrite
@@ -81,7 +81,11 @@ func newImport() *cobra.Command {
 				fmt.Fprintf(out, "To keep what clients write from now on, import with %s.\n", flags.Record(plan.Save(subtree.Origin{}), errs))
 				return nil
 			}
-			return flags.Apply(ctx, plan, out)
+			err = flags.Apply(ctx, plan, out)
+			if kept := plan.Count(subtree.DiffersButKept); kept > 0 {
+				err = errors.Join(err, fmt.Errorf("%d znodes differ from the file, and were kept: add --overwrite to replace them", kept))
+			}
+			return err
 		},
 	}
 	t.Bind(cmd, target.Session)

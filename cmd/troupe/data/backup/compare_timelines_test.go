@@ -39,7 +39,7 @@ func TestChooseComplete_UnreadableLogCountsAsWrites(t *testing.T) {
 			}
 
 			require.NoError(t, spoil(filepath.Join(original.dir.String(), original.m.Logs[0].File)))
-			if c := chooseComplete(all, RecoveryTarget{}); c.question == "" {
+			if c := chooseComplete(all, nil, RecoveryTarget{}); c.question == "" {
 				t.Errorf("timeline %d is chosen, want a question", c.timelines[0].number)
 			}
 		})

@@ -26,7 +26,9 @@ type operator struct {
 	givenUp, overwritten map[*schema.Record]time.Time
 	// hasRivals means that two ensembles have been backed up side by side, or from copies of one disk, so that a backup
 	// alone cannot show which of them is production.
-	hasRivals       bool
+	hasRivals bool
+	// hasFailedOver means that production was restored without replacing its own data, as a drill is.
+	hasFailedOver   bool
 	hasGaps         bool // some times cannot be restored
 	restored, asked int
 }
@@ -123,7 +125,7 @@ func (o *operator) isObvious(moment, until time.Time) bool {
 		at, isOverwritten := o.overwritten[txn.record]
 		return isElsewhere(txn) && (!isOverwritten || at.After(until))
 	})
-	return isCovered && !o.hasRivals && len(o.hidden) == 0 && !hasOthers
+	return isCovered && !o.hasRivals && !o.hasFailedOver && len(o.hidden) == 0 && !hasOthers
 }
 
 // restoreOn restores production's backup on a set of machines, with --replace if they have data.
@@ -162,6 +164,7 @@ func (o *operator) restoreOn(site int, role string) *modelEnsemble {
 // takeOver starts an ensemble that has replaced the data of another one, or of none.
 func (o *operator) takeOver(e, old *modelEnsemble) {
 	if e.name == "production" {
+		o.hasFailedOver = o.hasFailedOver || old != o.production
 		o.production.stopped = true
 		o.giveUp(o.production.history, e, o.givenUp)
 		o.production = e

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"troupe/actors/config"
@@ -38,9 +37,9 @@ func (s *Store) selectOwn(target *targetIdentity, at RecoveryTarget) (*Store, er
 				return only(l)
 			}
 		}
-		c := chooseComplete(all, at)
+		c := chooseComplete(all, nil, at)
 		isRestoredFromTarget := target != nil && c.timelines[0].number > 1 && slices.Contains(c.timelines[0].m.Ancestors, target.clusterID)
-		if c.warning != "" || isRestoredFromTarget {
+		if isRestoredFromTarget {
 			return choice{timelines: withoutSucceeded(all), question: whyNotOwn}
 		}
 		return c
@@ -100,15 +99,28 @@ func (l timeline) inPast(at RecoveryTarget, all []timeline) (found timeline, ok 
 	return timeline{}, false
 }
 
+// descendsFrom reports whether the target writes a timeline, or was restored from it. The target may be nil.
+func (t *targetIdentity) descendsFrom(l timeline, all []timeline) (descends bool) {
+	if own := t.ownTimelines(all); own.question == "" && len(own.timelines) == 1 {
+		_, descends = historyOf(own.timelines[0], all).find(l.number)
+	}
+	return descends
+}
+
+// hasDivergedFrom reports whether a timeline has the target's cluster id, and transactions that the target has gone on
+// without, although no operator is known to have discarded them. The target may be nil.
+func (t *targetIdentity) hasDivergedFrom(l timeline, all []timeline) bool {
+	if t == nil || l.m.readErr != nil {
+		return false
+	}
+	kin := t.kinship(l.m)
+	return kin != kinNone && kin < kinSame && !slices.ContainsFunc(all, func(later timeline) bool { return later.succeeds(l) })
+}
+
 // compareWith notes in the Store of the chosen timeline how it relates to the target's data.
-func (t *targetIdentity) compareWith(chosen timeline, all []timeline, wasNamed bool) {
+func (t *targetIdentity) compareWith(chosen timeline, all []timeline) {
 	kin := t.kinship(chosen.m)
 	chosen.dir.isTargetsOwn = kin >= kinSame
-	hasSuccessor := slices.ContainsFunc(all, func(l timeline) bool { return l.succeeds(chosen) })
-	if !wasNamed && kin != kinNone && kin < kinSame && !hasSuccessor {
-		chosen.dir.warning = fmt.Sprintf("timeline %d ends with transactions that this server does not have: either its data were rolled back, "+
-			"or a copy of its disks has written to the backup", chosen.number)
-	}
 	for _, inherited := range historyOf(chosen, all)[1:] {
 		if kin == kinNone && t.kinship(inherited.m) >= kinSame {
 			chosen.dir.leftTargetAt = inherited.upto

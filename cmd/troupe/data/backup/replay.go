@@ -25,7 +25,10 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGa
 		return nil, err
 	}
 	if len(withoutSucceeded(lines)) > 1 {
-		c := chooseComplete(lines, RecoveryTarget{})
+		c := chooseComplete(lines, nil, RecoveryTarget{})
+		if c.question == whyMayBeDrill { // the later timeline has every write, and to list a drill's does no harm
+			c = only(c.timelines[1])
+		}
 		if c.question != "" {
 			return nil, errAmbiguousTimeline(s, c.question, c.timelines)
 		}

@@ -28,8 +28,6 @@ type RestoreResult struct {
 	// Timeline is the restored timeline of the backup; 0 if the source is no backup.
 	Timeline  int
 	ClusterID string // the id of the ensemble that was backed up; "" if it is unknown
-	// TimelineWarning is what the user should know about the timeline that was chosen for them; "" if nothing.
-	TimelineWarning string
 	// TimeUncertainty is by how much the restore point may miss the requested time, because the leader's clock has stepped.
 	TimeUncertainty time.Duration
 	// Discarded counts the writes that the server's previous data have, and the restored state lacks.
@@ -176,7 +174,7 @@ func (s *Store) selectSource(target *targetIdentity, at RecoveryTarget) (*Store,
 	if HasServerFiles(s.String()) && !IsBackupDir(s.String()) {
 		return s, nil
 	}
-	line, err := s.selectWith(target, func(all []timeline) choice { return chooseComplete(all, at) })
+	line, err := s.selectWith(target, func(all []timeline) choice { return chooseComplete(all, target, at) })
 	if err == nil && line.selected == 0 {
 		err = errMissingBackup(s)
 	}
@@ -207,7 +205,6 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *importer.RestoredTree, er
 	}
 	r.lineage, r.lastTxn = m.lineage(), m.LastTxn
 	r.done.Timeline, r.done.ClusterID = from.selected, m.ClusterID
-	r.done.TimelineWarning = from.warning
 	if m.rebuiltBecause != "" {
 		r.done.DamagedFileErr = fmt.Errorf("%s, and was rebuilt from the other files", m.rebuiltBecause)
 	} else if torn := m.checkSizes(from, 0); torn != nil && !isStoreUnreachable(from, torn) && !m.isSuperseded(from) {

@@ -76,7 +76,6 @@ type Store struct {
 	isTargetsOwn bool
 	// leftTargetAt is the last zxid that the timeline has inherited from that server's history; 0 if there is none.
 	leftTargetAt Zxid
-	warning      string // see TimelineWarning
 }
 
 // IsURL reports whether a location is a URL rather than a directory.

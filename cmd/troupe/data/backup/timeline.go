@@ -175,6 +175,9 @@ func describeTimelines(lines []timeline) string {
 			fmt.Fprintf(&b, "\n  timeline %d cannot be read: %v", l.number, l.m.readErr)
 		} else {
 			fmt.Fprintf(&b, "\n  --timeline %d: %s", l.number, l.summary())
+			if last := l.lastWrite(); last != nil {
+				fmt.Fprintf(&b, ", last write at %s", formatTime(time.UnixMilli(last.Time)))
+			}
 		}
 	}
 	return b.String()

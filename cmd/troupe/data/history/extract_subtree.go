@@ -40,7 +40,7 @@ func ExtractSubtree(dataDir, dataLogDir string, q UndoQuery) (result *RecoveredS
 		result, err = log.extract(q)
 		return err
 	})
-	if err == nil && len(result.Nodes) == 0 && len(result.Unproven) == 0 {
+	if err == nil && len(result.Nodes) == 0 && len(result.Unproven) == 0 && result.History.Fork == nil {
 		return nil, fmt.Errorf("%w: the server's log has no %s at zxid %v. Run 'troupe log' to see when the znode was deleted, then choose an earlier "+
 			"restore point with --zxid or --time", wire.NoNode, subtree.QuotePath(q.Path), result.Zxid)
 	}
@@ -63,6 +63,14 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 	}
 	q.Target = backup.RecoveryTarget{Zxid: target}
 	result := &RecoveredSubtree{MayBeUncommitted: target > l.committed}
+	hasDiverged := l.isSetAside && q.ChangedSince != 0 && q.ChangedSince < target
+	if hasDiverged && q.RestorePath == q.Path && l.tree.AppliedZxid() <= target {
+		if err := l.extractLostWrites(q, result); err != nil {
+			return nil, err
+		}
+		result.Zxid, result.Time = target, at
+		return result, nil
+	}
 	var early *earlyRequests
 	if checkpoint := l.tree.AppliedZxid(); checkpoint > target {
 		result.Checkpoint, early = checkpoint, newEarlyRequests(q.Path, target, l.tree)

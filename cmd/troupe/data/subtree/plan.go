@@ -44,6 +44,8 @@ type History struct {
 	// End is the zxid up to which Changed is complete, and ACLVersions has the ACL versions other than 0 at that zxid.
 	End         wire.Zxid
 	ACLVersions map[string]int32
+	// Fork is nil unless the plan redoes lost writes. ACLVersions are then those at the fork.
+	Fork *Fork
 }
 
 // Action is what a plan does about a znode.
@@ -126,6 +128,9 @@ func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
 	o.Progress.Start("Comparing", int64(len(all)), "znodes")
 	defer o.Progress.Stop()
 	parents := map[string]*parent{"/": parentAt(&root[0])}
+	if err := p.compareChildren(ctx, "/", &root[0], parents["/"]); err != nil {
+		return err
+	}
 	for batch := range slices.Chunk(all, readBatch) {
 		var paths []string
 		for _, n := range batch {
@@ -143,8 +148,14 @@ func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
 				live, paths, states = &states[0], paths[1:], states[1:]
 			}
 			parents[n.Path] = p.add(n, live, cmp.Or(parents[parentOf(n.Path)], &parent{}))
+			if err := p.compareChildren(ctx, n.Path, live, parents[n.Path]); err != nil {
+				return err
+			}
 		}
 		o.Progress.Add(len(batch))
+	}
+	if err := p.noteLostDeletes(ctx); err != nil {
+		return err
 	}
 	return p.checkSequenceCounters(all, parents)
 }
@@ -199,6 +210,8 @@ type parent struct {
 	// replaced means that a client has created the znode again since Options.Approved, with a sequence counter that the
 	// restored children could collide with.
 	replaced bool
+	// mayHaveHadOthers means that children may have been created and deleted since a Fork.
+	mayHaveHadOthers bool
 	// pzxid is that of the last create or delete of a live child. A missing znode inherits it.
 	pzxid    wire.Zxid
 	sequence int32 // the sequence counter that the plan leaves behind, if the server cannot set it
@@ -218,7 +231,7 @@ func (p *Plan) note(n *Node, a Action, detail string) {
 
 // leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not said the same.
 func (p *Plan) leaveAlone(n *Node, why string) {
-	if p.opts.Approved == nil || p.approved[n.Path].Skip {
+	if p.opts.History.Fork == nil && (p.opts.Approved == nil || p.approved[n.Path].Skip) {
 		p.note(n, Skip, why)
 	} else {
 		p.note(n, Conflict, why)
@@ -247,6 +260,10 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 		return parentAt(live)
 	case !missing:
 		return p.planExisting(n, live)
+	case p.opts.History.Fork != nil:
+		if p.planLostCreate(n, up) {
+			return p.planCreate(n, up)
+		}
 	case p.opts.History.Changed[n.Path]:
 		p.leaveAlone(n, "deleted after the plan")
 	case p.opts.Approved != nil && !approved.Create:
@@ -259,16 +276,20 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 		p.leaveAlone(n, "it may have been deleted after the plan")
 		p.UnverifiedCount++
 	default:
-		s := &planStep{Node: n, kind: createNode}
-		p.writes = append(p.writes, s)
-		if up.step != nil {
-			up.step.children++
-		}
-		up.sequence++
-		p.note(n, Create, "")
-		return &parent{step: s, missing: true, pzxid: up.pzxid}
+		return p.planCreate(n, up)
 	}
 	return &parent{missing: missing, blocked: true}
+}
+
+func (p *Plan) planCreate(n *Node, up *parent) *parent {
+	s := &planStep{Node: n, kind: createNode}
+	p.writes = append(p.writes, s)
+	if up.step != nil {
+		up.step.children++
+	}
+	up.sequence++
+	p.note(n, Create, "")
+	return &parent{step: s, missing: true, pzxid: up.pzxid}
 }
 
 // isProtected reports whether a client has written a znode after Options.UnchangedSince. A later write that stored the
@@ -344,6 +365,8 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	case detail == "":
 	case !p.opts.Overwrite && !approved.Create:
 		p.note(n, DiffersButKept, detail)
+	case p.opts.History.Fork != nil && (p.isProtected(n, live, dataDiffer) || aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]):
+		p.note(n, Conflict, "a later write has changed it too")
 	case p.opts.Approved != nil && !approved.allowsOverwrite(n, live, dataDiffer, aclDiffers), p.isProtected(n, live, dataDiffer):
 		p.leaveAlone(n, "changed after the plan")
 	case p.opts.UnchangedSince != 0 && aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]:

@@ -12,17 +12,17 @@ const maxListed = 20
 // Print writes the plan in human-readable form.
 func (p *Plan) Print(w io.Writer) {
 	for _, a := range []Action{Create, Overwrite, AdjustVersionsOrACL, DiffersButKept, Skip, Conflict} {
-		n := 0
+		n, listsAll := 0, p.opts.Verbose || a == Conflict && p.opts.History.Fork != nil
 		for _, c := range p.Changes {
 			if c.Action != a {
 				continue
 			}
 			n++
-			if n <= maxListed || p.opts.Verbose {
+			if n <= maxListed || listsAll {
 				fmt.Fprintf(w, "  %-9s  %s%s\n", a, QuotePath(c.Path), strings.TrimSuffix(": "+c.Detail, ": "))
 			}
 		}
-		if n > maxListed && !p.opts.Verbose {
+		if n > maxListed && !listsAll {
 			fmt.Fprintf(w, "  %-9s  ... and %d more (--verbose lists all)\n", a, n-maxListed)
 		}
 	}

@@ -100,6 +100,25 @@ func (l *lostFiles) Save(ctx context.Context, out io.Writer) (accepted bool, err
 	return true, nil
 }
 
+// SaveOwnFiles is like SaveLostFiles for a standalone server in this process, which has served, and is about to stop.
+func SaveOwnFiles(ctx context.Context, cfg *config.Config) error {
+	if datadir.HasDatabases(cfg.StateDir()) && datadir.HasDatabases(cfg.LogDir()) {
+		return nil
+	}
+	accepted := false
+	err := datadir.ForEachDir(cfg, func(_, dir string) error { return durable.MkdirAll(dir, 0o755) })
+	if err == nil {
+		accepted, err = FromMemory(ctx, cfg, io.Discard)
+	}
+	if err == nil && !accepted {
+		err = errors.New("the rewrite has not begun")
+	}
+	if err != nil {
+		return fmt.Errorf("the data directory has vanished, and the data in memory could not be saved: %w", err)
+	}
+	return nil
+}
+
 // SaveLostFiles is called before a server is stopped, which would destroy data that are only in its memory.
 func SaveLostFiles(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	lost := FindLostFiles(ctx, cfg)
