@@ -138,6 +138,9 @@ func isSamePath(a, b string) bool {
 // CheckDirsUnchanged returns an error that says which files to move, if the running server uses other data directories
 // than its configuration file names. A plain restart would leave its data behind.
 func CheckDirsUnchanged(file *config.Config) error {
+	if file.DataLogDir == "" { // a partial load has skipped an invalid value, which the full load reports with its line
+		return nil
+	}
 	inUse := InUse(file)
 	var keys, moves []string
 	logDir := inUse.LogDir()
