@@ -47,6 +47,7 @@ func (m *Meter) Start(stage string, total int64, unit string) {
 		progressbar.OptionSetElapsedTime(false),
 		progressbar.OptionShowBytes(unit == UnitBytes),
 		progressbar.OptionUseIECUnits(true),
+		progressbar.OptionShowTotalBytes(total > 0), // for every unit
 		progressbar.OptionThrottle(interval),
 		progressbar.OptionSetRenderBlankState(true),
 		progressbar.OptionClearOnFinish(),
