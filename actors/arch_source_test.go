@@ -55,7 +55,7 @@ const unsafeException = "actors/protoactor/remote_start_race.go"
 // rawSyscallFiles share their own buffers with the kernel.
 var rawSyscallFiles = []string{
 	"../cmd/troupe/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
-	"../cmd/troupe/supervisor/inherited_linux.go",    // x/sys/unix has neither sigaction nor fork
+	"../cmd/troupe/wrapped/inherited_linux.go",       // x/sys/unix has neither sigaction nor fork
 	"../wire/recipe/lease_clock_linux.go",            // programs that import the package need no other module in their go.sum
 }
 

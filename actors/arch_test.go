@@ -196,7 +196,7 @@ func pure(p *pkg) bool {
 
 // decidesOnSignals reports whether a package is a state machine of lock or register, which may use the names of signals.
 func decidesOnSignals(p *pkg) bool {
-	return strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/supervisor/") || strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/commands/recipecmd/")
+	return strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/wrapped/") || strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/commands/recipecmd/")
 }
 
 // TestArch_PurePackagesHaveNoSideEffects forbids actors, files, sockets, clocks, randomness and goroutines in the state

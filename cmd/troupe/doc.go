@@ -11,7 +11,7 @@
 //	migration     the move from Apache ZooKeeper or ClickHouse Keeper
 //	data          backups, subtree copies, the log's history, comparisons and disaster recovery
 //	cli           the shell
-//	supervisor    the programs that 'troupe lock' and the other recipes run
+//	wrapped       the programs that 'troupe lock' and the other recipes run
 //	manual        the texts of 'troupe help'
 //	cmdutil       how every command connects, prints and fails
 //

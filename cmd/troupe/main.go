@@ -21,7 +21,7 @@ import (
 	"troupe/cmd/troupe/commands/testcmd"
 	"troupe/cmd/troupe/commands/znodecmd"
 	"troupe/cmd/troupe/containers/entrypoint"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 )
 
 // groupOther is the id and title of the last group of commands in 'troupe --help'.
@@ -29,7 +29,7 @@ const groupOther = "Other commands:"
 
 func main() {
 	remote.HidePasswordsInProcessList()
-	supervisor.RunIfInvoked()
+	wrapped.RunIfInvoked()
 	os.Exit(entrypoint.Run(context.Background(), os.Args, newBinary()))
 }
 

@@ -1,5 +1,5 @@
 // Package recipecmd has the commands lock, locks, register and mirror, which give programs in any language the recipes of
-// package recipe. Package supervisor runs the commands that lock and register wrap. The pure state machines in
+// package recipe. Package wrapped runs the commands that lock and register wrap. The pure state machines in
 // the packages holder and instance decide when a lock is released, and when an instance is registered.
 package recipecmd
 

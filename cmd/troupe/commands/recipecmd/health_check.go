@@ -22,7 +22,7 @@ import (
 	"troupe/actors/sys/subprocess"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/commands/recipecmd/instance"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 	"troupe/wire/ctxtime"
 )
 
@@ -144,7 +144,7 @@ func commandProbe(script string) probe {
 		_ = syscall.Kill(-child.Pid(), syscall.SIGKILL) // the group may be empty, or another user's
 		_ = child.Signal(syscall.SIGKILL)               // for systems on which it has no group
 		<-child.Exited()
-		supervisor.ReapOrphans()
+		wrapped.ReapOrphans()
 		if child.ExitCode() == 0 {
 			return nil
 		}

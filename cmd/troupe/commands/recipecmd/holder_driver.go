@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/commands/recipecmd/holder"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 	"troupe/wire/recipe"
 )
 
@@ -23,13 +23,13 @@ type holderDriver struct {
 }
 
 func leaseOf(lock *recipe.Lock) holder.Lease {
-	now := supervisor.Now() // read first, so that a pause before the next line can only make the lease shorter
+	now := wrapped.Now() // read first, so that a pause before the next line can only make the lease shorter
 	return holder.Lease{End: now + time.Until(lock.Deadline()), SessionTimeout: lock.SessionTimeout()}
 }
 
 // runWhileHolding runs the command, and returns when the lock may be released.
-func (l *lockCommand) runWhileHolding(lock *recipe.Lock, cmd *cobra.Command) (result supervisor.Result, err error) {
-	machine := holder.New(supervisor.Now() + time.Duration(l.minHold))
+func (l *lockCommand) runWhileHolding(lock *recipe.Lock, cmd *cobra.Command) (result wrapped.Result, err error) {
+	machine := holder.New(wrapped.Now() + time.Duration(l.minHold))
 	l.command.Deadline = new(leaseOf(lock).Deadline())
 	l.command.AnnounceWait = l.command.AnnounceWait || l.verbose
 	l.command.Env = append(l.command.Env, "TROUPE_FENCING_TOKEN="+strconv.FormatInt(lock.Token(), 10))
@@ -57,7 +57,7 @@ func (l *lockCommand) runWhileHolding(lock *recipe.Lock, cmd *cobra.Command) (re
 		case <-d.holdOver:
 			event = holder.HoldOver{}
 		}
-		d.perform(machine.Step(supervisor.Now(), event))
+		d.perform(machine.Step(wrapped.Now(), event))
 	}
 	return result, err
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"troupe/cmd/troupe/commands/recipecmd/instance"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 )
 
 // instanceDriver drives an instance.Machine.
@@ -18,8 +18,8 @@ type instanceDriver struct {
 }
 
 // run returns when all of the command's processes have ended, and the entry is removed.
-func (d *instanceDriver) run(registered bool) (supervisor.Result, error) {
-	machine := instance.New(supervisor.Now(), instance.Config{Registered: registered,
+func (d *instanceDriver) run(registered bool) (wrapped.Result, error) {
+	machine := instance.New(wrapped.Now(), instance.Config{Registered: registered,
 		Drain: time.Duration(d.drain), KillAfter: time.Duration(d.killAfter), OutlivesMain: d.grace.isUnlimited()})
 	var checking context.Context
 	checking, d.stopChecks = context.WithCancel(context.Background())
@@ -41,7 +41,7 @@ func (d *instanceDriver) run(registered bool) (supervisor.Result, error) {
 				continue
 			}
 			event = checked
-		case <-time.After(machine.TickAt() - supervisor.Now()):
+		case <-time.After(machine.TickAt() - wrapped.Now()):
 			event = instance.Tick{Ports: d.process.ListeningPorts()}
 		case <-exited:
 			exited = nil
@@ -49,7 +49,7 @@ func (d *instanceDriver) run(registered bool) (supervisor.Result, error) {
 		case <-d.process.Done():
 			event = instance.Ended{}
 		}
-		d.perform(machine.Step(supervisor.Now(), event))
+		d.perform(machine.Step(wrapped.Now(), event))
 	}
 	for open := checks != nil; open; {
 		_, open = <-checks

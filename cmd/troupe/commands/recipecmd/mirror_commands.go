@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 )
 
 const (
@@ -131,7 +131,7 @@ func (f *mirroredFile) runReload(ctx context.Context) error {
 		case err := <-done:
 			return err
 		case <-listenAfter:
-			signal.Notify(again, supervisor.CatchableSignals(supervisor.StopSignals...)...)
+			signal.Notify(again, wrapped.CatchableSignals(wrapped.StopSignals...)...)
 		case <-again:
 			kill(errors.New("killed after a second signal"))
 		case <-limit:

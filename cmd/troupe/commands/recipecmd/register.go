@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/cmdutil/output"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 	"troupe/wire/recipe"
 )
 
@@ -91,7 +91,7 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 		}
 		return err
 	})
-	var result supervisor.Result
+	var result wrapped.Result
 	if err == nil {
 		result, err = r.runInstance(cmd, client, registration)
 	}
@@ -106,11 +106,11 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 }
 
 // runInstance runs the command. The registration is nil if the instance has to pass a health check first.
-func (r *registerCommand) runInstance(cmd *cobra.Command, client *recipe.Client, registration *recipe.Registration) (supervisor.Result, error) {
+func (r *registerCommand) runInstance(cmd *cobra.Command, client *recipe.Client, registration *recipe.Registration) (wrapped.Result, error) {
 	if err := r.start(); err != nil {
-		return supervisor.Result{}, err
+		return wrapped.Result{}, err
 	}
-	notes := supervisor.StartNotes(cmd.CommandPath())
+	notes := wrapped.StartNotes(cmd.CommandPath())
 	defer notes.Flush()
 	entry := &registryEntry{client: client, path: r.path, data: []byte(r.data), explain: r.explainRefusal,
 		notef: func(format string, args ...any) {

@@ -11,7 +11,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 )
 
 var (
@@ -26,7 +26,7 @@ var (
 // refuseUnstoppable returns an error for a command line that runs a program which this process could not signal. What a script
 // does is unknown, so the supervisor also looks at the running processes.
 func refuseUnstoppable(command []string) error {
-	if supervisor.MaySignalAnyUser() {
+	if wrapped.MaySignalAnyUser() {
 		return nil
 	}
 	program := command[0]

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/cmdutil/output"
-	"troupe/cmd/troupe/supervisor"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // wrapper is what lock and register share: the arguments PATH -- COMMAND, signals, and the exit status.
@@ -29,10 +29,10 @@ type wrapper struct {
 	keepDaemons bool
 
 	path    string
-	command supervisor.Command
-	signals chan os.Signal      // until the command starts
-	process *supervisor.Process // nil until then
-	witness *supervisor.Witness
+	command wrapped.Command
+	signals chan os.Signal   // until the command starts
+	process *wrapped.Process // nil until then
+	witness *wrapped.Witness
 
 	callerWasInterrupted bool // by Ctrl-C, or by SIGINT to the process group
 }
@@ -63,7 +63,7 @@ func (g *gracePeriod) Set(text string) error {
 
 // prepare checks the command line, and begins to catch signals. If it succeeds, call stopWatchingSignals before the exit.
 func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
-	supervisor.InheritIgnoredSignals()
+	wrapped.InheritIgnoredSignals()
 	own, command := splitAtDash(cmd, args)
 	if len(own) != 1 || len(command) == 0 {
 		return output.Usagef("want a path, two dashes and a command, as in: %s", strings.TrimSpace(cmd.Example))
@@ -76,8 +76,8 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 	if err != nil {
 		return cannotStart(command[0], errors.Unwrap(err))
 	}
-	w.command = supervisor.Command{Path: executable, Args: command, Env: os.Environ()}
-	w.command.Options = supervisor.Options{Name: cmd.CommandPath(), Options: job.Options{
+	w.command = wrapped.Command{Path: executable, Args: command, Env: os.Environ()}
+	w.command.Options = wrapped.Options{Name: cmd.CommandPath(), Options: job.Options{
 		KeepDaemons:  w.keepDaemons,
 		Grace:        time.Duration(w.grace.duration),
 		KillAfter:    time.Duration(w.killAfter),
@@ -87,8 +87,8 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 		return w.failure(err)
 	}
 	w.signals = make(chan os.Signal, 64)
-	stopSignals := supervisor.CatchableSignals(supervisor.StopSignals...)
-	w.witness = supervisor.StartWitness()
+	stopSignals := wrapped.CatchableSignals(wrapped.StopSignals...)
+	w.witness = wrapped.StartWitness()
 	signal.Notify(w.signals, stopSignals...)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed standard error must not kill the command
 	return nil
@@ -152,7 +152,7 @@ func (w *wrapper) interruptible(wait func(context.Context) error) error {
 
 // start starts the wrapped command. From now on, signals arrive on w.process.Signals.
 func (w *wrapper) start() (err error) {
-	w.process, err = supervisor.Start(w.command, w.signals, w.witness)
+	w.process, err = wrapped.Start(w.command, w.signals, w.witness)
 	return err
 }
 
@@ -163,7 +163,7 @@ func (w *wrapper) stopWatchingSignals() {
 }
 
 // exitLike returns the error that makes this process end as the wrapped command has.
-func (w *wrapper) exitLike(result supervisor.Result) error {
+func (w *wrapper) exitLike(result wrapped.Result) error {
 	if result.StartError != 0 {
 		return cannotStart(w.command.Args[0], result.StartError)
 	}

@@ -12,7 +12,7 @@ import (
 	bench "troupe/bench/command"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/remote"
-	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/wrapped"
 )
 
 // Commands returns the commands, in the order of 'troupe --help'.
@@ -21,7 +21,7 @@ func Commands() []*cobra.Command {
 }
 
 func newChaos() *cobra.Command {
-	cmd := chaos.New(supervisor.Run, production.Workload(procedure.Perform))
+	cmd := chaos.New(wrapped.Run, production.Workload(procedure.Perform))
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // Lease says until when nobody else can be granted the lock.

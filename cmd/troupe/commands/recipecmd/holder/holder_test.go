@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/transcript"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // Granted starts a machine.

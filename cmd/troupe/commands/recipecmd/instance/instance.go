@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // maxFailures is how many checks in a row have to fail before a healthy instance counts as unhealthy.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/transcript"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // Listens sets the ports that each later Tick reports.

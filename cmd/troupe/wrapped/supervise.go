@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // clockCheckInterval limits every wait for a deadline, because timers do not count the time of a suspended machine.

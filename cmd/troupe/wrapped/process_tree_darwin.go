@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"os"
@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 func canListProcesses() bool { return true }

@@ -1,14 +1,14 @@
-// Package origin decides whether a signal was sent to a wrapper alone, or to its whole process group.
+// Package sigtarget decides whether a signal was sent to a wrapper alone, or to its whole process group.
 //
 // It is a pure state machine, which handles one signal at a time. It compares the wrapper's signals with those of the
 // witness, an idle member of the group. The transcripts in testdata show each rule.
-package origin
+package sigtarget
 
 import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 const (

@@ -1,4 +1,4 @@
-package origin
+package sigtarget
 
 import (
 	"testing"

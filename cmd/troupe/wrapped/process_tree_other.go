@@ -1,8 +1,8 @@
 //go:build !linux && !darwin
 
-package supervisor
+package wrapped
 
-import "troupe/cmd/troupe/supervisor/job"
+import "troupe/cmd/troupe/wrapped/job"
 
 func canListProcesses() bool                  { return false }
 func descendants([]job.Process) []job.Process { return nil }

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // startSubshell runs commands in a background subshell, and returns its pid once it has a daemon. Descriptor 3 is open until

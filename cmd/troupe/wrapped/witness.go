@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"bufio"
@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // witnessScript prints the number of each signal that it gets, and answers a line of input with an empty line. A shell runs

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/sys/proc"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 const (

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package supervisor
+package wrapped
 
 import (
 	"os"
@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 const leaseClockID = unix.CLOCK_MONOTONIC // on macOS it includes sleep, unlike the clock of Go's timers

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"syscall"
@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // programName is the supervisor's argv[0]. Its only argument is the descriptor of the socket. The command line has no word

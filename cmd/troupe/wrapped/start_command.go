@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"bytes"
@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // startCommand starts the command in the caller's process group, and then takes the supervisor out of that group. If the

@@ -1,4 +1,4 @@
-// Package supervisor runs a command so that none of its processes outlives the wrapper, or a deadline.
+// Package wrapped runs a command so that none of its processes outlives the wrapper, or a deadline.
 //
 //	wrapper (troupe lock)                    in its caller's process group
 //	|- /bin/sh                               in the same group
@@ -6,7 +6,7 @@
 //	'- supervisor (this binary again)        in a session of its own; has a socket to the wrapper
 //	   '- the command                        in the caller's group again
 //
-// The decisions are made by two pure state machines, in the packages origin and job. This package drives them.
+// The decisions are made by two pure state machines, in the packages sigtarget and job. This package drives them.
 //
 // # Signals
 //
@@ -29,4 +29,4 @@
 //
 // Until a deadline passes, the command runs as it would without a supervisor, and the processes that it leaves behind have
 // a grace period to finish. A process that refuses signals is reported, and waited for.
-package supervisor
+package wrapped

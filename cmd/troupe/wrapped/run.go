@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // Run runs a command for a caller that is no wrapper, and returns the exit status that a shell would report. The command
@@ -29,7 +29,7 @@ func Run(ctx context.Context, cmd *exec.Cmd) (status int, err error) {
 	context.AfterFunc(ctx, func() { p.SetDeadline(job.Deadline{TerminateAt: Now(), KillAt: Now() + cmd.WaitDelay}) })
 
 	last, err := readReports(json.NewDecoder(socket), terminate)
-	switch ended := supervisor.Wait(); {
+	switch ended := wrapped.Wait(); {
 	case err != nil:
 		return 0, fmt.Errorf("the supervisor process has ended (%v)", ended)
 	case last.Result.StartError != 0:

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"errors"
@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // descendantsIn returns the descendants of this process in a listing, parents before their children. It leaves out the

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"encoding/json"
@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // Command describes a command to run. It inherits the standard streams, and any other inheritable descriptors.
@@ -115,7 +115,7 @@ func readReports(reports *json.Decoder, onExit func()) (last statusReport, err e
 // awaitResult reads the supervisor's reports. If the supervisor dies, it kills the command's processes.
 func (p *Process) awaitResult(reports *json.Decoder, supervisor *exec.Cmd, options Options) (Result, error) {
 	last, err := readReports(reports, func() { close(p.exited) })
-	ended := supervisor.Wait()
+	ended := wrapped.Wait()
 	if err == nil {
 		return *last.Result, nil
 	}

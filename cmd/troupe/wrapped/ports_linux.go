@@ -1,8 +1,8 @@
-package supervisor
+package wrapped
 
 import (
 	"troupe/actors/sys/proc"
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // listeningPorts returns the TCP ports on which the given processes listen. It leaves out what it may not read.

@@ -1,25 +1,25 @@
-package supervisor
+package wrapped
 
 import (
 	"os"
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/supervisor/job"
-	"troupe/cmd/troupe/supervisor/origin"
+	"troupe/cmd/troupe/wrapped/job"
+	"troupe/cmd/troupe/wrapped/sigtarget"
 )
 
-// originDetector drives an origin.Machine.
-type originDetector struct {
-	machine  *origin.Machine
+// targetDetector drives a sigtarget.Machine.
+type targetDetector struct {
+	machine  *sigtarget.Machine
 	witness  *Witness
 	detected chan job.Signal
 }
 
 // detectOrigins passes on the signals that arrive on a channel, in their order, for as long as this process runs.
 func detectOrigins(received <-chan os.Signal, witness *Witness) <-chan job.Signal {
-	config := origin.Config{StartedAt: Now(), ControlsTerminal: ownSession() == os.Getpid() && hasTerminal()}
-	d := &originDetector{machine: origin.New(config), witness: witness, detected: make(chan job.Signal)}
+	config := sigtarget.Config{StartedAt: Now(), ControlsTerminal: ownSession() == os.Getpid() && hasTerminal()}
+	d := &targetDetector{machine: sigtarget.New(config), witness: witness, detected: make(chan job.Signal)}
 	stamped := make(chan job.Signal, 256)
 	go func() {
 		for sig := range received {
@@ -28,28 +28,28 @@ func detectOrigins(received <-chan os.Signal, witness *Witness) <-chan job.Signa
 	}()
 	go func() {
 		for sig := range stamped {
-			d.perform(Now(), sig.Number, origin.Received{Signal: sig})
+			d.perform(Now(), sig.Number, sigtarget.Received{Signal: sig})
 		}
 	}()
 	return d.detected
 }
 
-func (d *originDetector) perform(now time.Duration, sig syscall.Signal, event origin.Event) {
+func (d *targetDetector) perform(now time.Duration, sig syscall.Signal, event sigtarget.Event) {
 	for _, effect := range d.machine.Step(now, event) {
 		switch e := effect.(type) {
-		case origin.Observe:
+		case sigtarget.Observe:
 			time.Sleep(e.At - Now())
 			askedAt := Now()
 			// The parent comes first: if it no longer runs, the witness has got all of its signals.
-			observed := origin.Observed{LeaderRunnable: os.Getppid() == syscall.Getpgrp() && isRunnable(os.Getppid())}
+			observed := sigtarget.Observed{LeaderRunnable: os.Getppid() == syscall.Getpgrp() && isRunnable(os.Getppid())}
 			observed.SeenAt = d.witness.LastSeen(sig)
 			observed.HasTerminal = hasTerminal()
 			answeredAt := Now()
 			observed.Age = answeredAt - askedAt
 			d.perform(answeredAt, sig, observed)
-		case origin.Deliver:
+		case sigtarget.Deliver:
 			d.detected <- e.Signal
-		case origin.HangUpGroup:
+		case sigtarget.HangUpGroup:
 			sendSignal(0, syscall.SIGHUP)
 			sendSignal(0, syscall.SIGCONT)
 		}

@@ -1,4 +1,4 @@
-package supervisor
+package wrapped
 
 import (
 	"os"
@@ -6,7 +6,7 @@ import (
 	"slices"
 	"syscall"
 
-	"troupe/cmd/troupe/supervisor/job"
+	"troupe/cmd/troupe/wrapped/job"
 )
 
 // suspendSignals are the catchable signals of job control that stop a process.
