@@ -115,7 +115,7 @@ func readReports(reports *json.Decoder, onExit func()) (last statusReport, err e
 // awaitResult reads the supervisor's reports. If the supervisor dies, it kills the command's processes.
 func (p *Process) awaitResult(reports *json.Decoder, supervisor *exec.Cmd, options Options) (Result, error) {
 	last, err := readReports(reports, func() { close(p.exited) })
-	ended := wrapped.Wait()
+	ended := supervisor.Wait()
 	if err == nil {
 		return *last.Result, nil
 	}

@@ -29,7 +29,7 @@ func Run(ctx context.Context, cmd *exec.Cmd) (status int, err error) {
 	context.AfterFunc(ctx, func() { p.SetDeadline(job.Deadline{TerminateAt: Now(), KillAt: Now() + cmd.WaitDelay}) })
 
 	last, err := readReports(json.NewDecoder(socket), terminate)
-	switch ended := wrapped.Wait(); {
+	switch ended := supervisor.Wait(); {
 	case err != nil:
 		return 0, fmt.Errorf("the supervisor process has ended (%v)", ended)
 	case last.Result.StartError != 0:
