@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,14 +51,10 @@ func isMountPoint(dir string) bool {
 	return unix.Stat(dir, &own) == nil && unix.Stat(dir+"/..", &parent) == nil && own.Dev != parent.Dev
 }
 
-// FreeBytes returns how many bytes this process may still write to the file system of dir, which need not exist yet.
-// It returns 0 if no inode is left.
+// FreeBytes returns how many bytes a server may still write to the file system of dir, which need not exist yet. Root's
+// reserve does not count, because root also asks on behalf of the server's user. It returns 0 if no inode is left.
 func FreeBytes(dir string) (int64, error) {
 	s, err := statFileSystem(dir)
-	blocks := s.Bavail
-	if os.Geteuid() == 0 {
-		blocks = s.Bfree
-	}
 	switch {
 	case err != nil:
 		return 0, &fs.PathError{Op: "statfs", Path: dir, Err: err}
@@ -68,7 +63,7 @@ func FreeBytes(dir string) (int64, error) {
 	case lacksInodes(s):
 		return 0, nil
 	}
-	return int64(blocks) * int64(s.Bsize), nil
+	return int64(s.Bavail) * int64(s.Bsize), nil
 }
 
 // IsOutOfInodes reports whether the file system of dir is known to have no inode for another file.

@@ -23,3 +23,17 @@ func TestParseService_HasAFailureOnlyIfTheStatusTextIsAnError(t *testing.T) {
 		t.Error("a unit that does not exist was found")
 	}
 }
+
+func TestService_KnowsWhatItsSandboxProtects(t *testing.T) {
+	for _, c := range []struct{ unit, path, want string }{
+		{unit: "ProtectSystem=yes", path: "/usr/local/troupe", want: "/usr"},
+		{unit: "ProtectSystem=yes", path: "/usrdata/troupe"},
+		{unit: "ProtectSystem=yes\nReadWritePaths=-/var/lib/troupe /usr/local/troupe", path: "/usr/local/troupe/data"},
+		{unit: "ProtectSystem=strict\nReadWritePaths=-/var/lib/troupe", path: "/srv/troupe", want: "/"},
+		{unit: "ProtectSystem=no\nProtectHome=no", path: "/usr/local/troupe"},
+	} {
+		if s, _ := parseService(c.unit); s.protecting(c.path) != c.want {
+			t.Errorf("%q protects %s by %q, want %q", c.unit, c.path, s.protecting(c.path), c.want)
+		}
+	}
+}

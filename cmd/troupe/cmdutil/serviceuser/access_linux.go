@@ -1,6 +1,7 @@
 package serviceuser
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -24,6 +25,22 @@ func (u *User) Do(f func()) {
 		f()
 	}()
 	<-done
+}
+
+// TryWriting opens a file for writing, or an unnamed one in a directory, which changes nothing. access(2) would not do: before
+// Linux 5.8, it ignores the permissions that Do has assumed.
+func TryWriting(path string) error {
+	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if errors.Is(err, unix.EISDIR) {
+		fd, err = unix.Open(path, unix.O_WRONLY|unix.O_TMPFILE|unix.O_CLOEXEC, 0o600)
+	}
+	switch err {
+	case nil:
+		return unix.Close(fd)
+	case unix.EOPNOTSUPP, unix.ENOSPC, unix.EDQUOT: // the kernel has checked the permissions before it asks the file system
+		return nil
+	}
+	return err
 }
 
 // processIDs returns the user and the groups with which a process accesses files, or 0 if they are not known.
