@@ -100,7 +100,7 @@ func TestMigrations_OfflineRetiresZooKeeperWhateverStartsIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := newStandaloneMigration(t)
 			l.install(m)
-			m.run("zk1", strings.NewReplacer(" zookeeper", " "+l.unit, oldConfigDir+"/zoo.cfg", l.config).Replace(m.offlineStep(2))+
+			m.run("zk1", strings.NewReplacer(" zookeeper", " "+l.unit, oldConfigDir+"/zoo.cfg", l.config).Replace(m.offlineStep(1)+m.offlineStep(2))+
 				"await "+troupeStatus+"\ngrep -x jute.maxbuffer=7654321 /etc/troupe/zoo.cfg")
 			m.create("zk1", "/after")
 			m.run("zk1", says+"await says '"+l.unit+".service is not masked' runuser -u troupe -- "+troupeHealth+"\n"+m.offlineStep(3)+
@@ -134,7 +134,10 @@ func TestMigrations_OfflineIsRepeatedAfterAReturnToZooKeeper(t *testing.T) {
 	m.migrateOffline("")
 	m.create("zk1", "/after")
 	wantInOrder(t, m.returnInAHurry(), diverged, offlineCommand)
-	m.onAll(m.offlineStep(2))
+	m.onAll("systemctl stop troupe zookeeper")
+	wantInOrder(t, m.run("zk1", "fails "+offlineCommand), "that ZooKeeper lacks", "has restarted")
+	m.onAll("systemctl start zookeeper")
+	m.migrateOffline("--accept-data-loss")
 	m.finishAll()
 	m.run("zk1", "test -d /var/lib/troupe/before-migration-*/troupe")
 	m.wantTroupeUnderAWriter("before stray")
@@ -152,7 +155,7 @@ func TestMigrations_OfflineKeepsTroupesTreeIfTheOperatorSaysSo(t *testing.T) {
 
 func TestMigrations_OfflineNeverRefusesAHealthyStart(t *testing.T) {
 	m := newStandaloneMigration(t)
-	m.run("zk1", configFiles+" >files; systemctl stop zookeeper\n"+offlineCommand+"\n"+offlineCommand+"\n"+dryRun+"\ntroupe takeover --undo\n"+
+	m.run("zk1", configFiles+" >files\n"+m.offlineStep(1)+"systemctl stop zookeeper\n"+offlineCommand+"\n"+offlineCommand+"\n"+dryRun+"\ntroupe takeover --undo\n"+
 		configFiles+" | diff files -; test -z \"$(ls -A /var/lib/troupe)\"; systemctl start zookeeper")
 	m.migrateOffline("")
 	m.create("zk1", "/after")
@@ -168,31 +171,6 @@ func TestMigrations_OfflineNeverRefusesAHealthyStart(t *testing.T) {
 
 	// The original is gone, although nobody has retired it.
 	m.run("zk1", "dpkg -P --force-depends zookeeperd zookeeper\n"+restart+says+"says 'This machine is finished' "+dryRun+"\nlacks Warning "+troupeStatus)
-	m.wantTroupeUnderAWriter("after before")
-}
-
-// copyByHand is the step of the manual of 0.12.0.
-const copyByHand = `cp /etc/zookeeper/conf/zoo.cfg /etc/troupe/zoo.cfg
-old=$(sed -n 's/^dataDir *= *//p' /etc/troupe/zoo.cfg)
-sed -i -E "s|^(data(Log)?Dir) *= *$old *$|\1=/var/lib/troupe|" /etc/troupe/zoo.cfg
-cp -rL $old/myid $old/version-2 /var/lib/troupe/
-chown -R troupe: /var/lib/troupe && sync
-systemctl enable --now troupe
-`
-
-func TestMigrations_OfflineByHandCanNameTheOriginalAfterwards(t *testing.T) {
-	m := newStandaloneMigration(t)
-	opaque := launcher{unit: "zookeeper", command: "/usr/bin/xargs -a /opt/arguments /usr/bin/env",
-		setUp: "echo " + javaCommand + " " + mainClass + " " + oldConfigDir + "/zoo.cfg >/opt/arguments"}
-	opaque.install(m)
-	m.run("zk1", "dpkg -P troupe")
-	m.install(previousPackage(t), "zk1")
-	m.run("zk1", "systemctl disable --now zookeeper\n"+copyByHand)
-	m.create("zk1", "/after")
-	m.install(currentPackage(t), "zk1")
-	wantInOrder(t, m.run("zk1", "await "+troupeStatus+"\nfails "+m.offlineStep(3)+"fails "+offlineCommand), "--replaced", "--replaced")
-	name, _ := cutAfter(t, commandsOf(t, "migration", "### After a copy by hand"), "--finish")
-	m.run("zk1", name+"test -f /var/lib/zookeeper/version-2 -a $(systemctl is-enabled zookeeper) = masked")
 	m.wantTroupeUnderAWriter("after before")
 }
 
@@ -222,7 +200,7 @@ func TestMigrations_OfflineSuitsAHardenedMachine(t *testing.T) {
 	m := newStandaloneMigration(t)
 	const ownDropIn = "/etc/systemd/system/troupe.service.d/volumes.conf"
 	m.run("zk1", "mkdir -p $(dirname "+ownDropIn+"); printf '[Unit]\\nRequiresMountsFor=/srv\\n' >"+ownDropIn+"\numask 077\n"+
-		m.offlineStep(2)+"await "+troupeStatus+"\n"+m.offlineStep(3)+"test -f "+ownDropIn+"\n"+
+		m.offlineStep(1)+m.offlineStep(2)+"await "+troupeStatus+"\n"+m.offlineStep(3)+"test -f "+ownDropIn+"\n"+
 		says+"await lacks Warning "+troupeStatus+"\nlacks 'cannot tell' runuser -u troupe -- "+troupeCheck)
 	m.wantTroupeUnderAWriter("before")
 }
@@ -230,15 +208,15 @@ func TestMigrations_OfflineSuitsAHardenedMachine(t *testing.T) {
 func TestMigrations_OfflineCompletesOrChangesNothing(t *testing.T) {
 	m := newStandaloneMigration(t)
 	const unchanged = configFiles + " | diff files -\n"
-	out := m.run("zk1", configFiles+" >files; systemctl stop zookeeper; mkdir /small; mount -t tmpfs -o size=4m none /small\n"+
+	out := m.run("zk1", configFiles+" >files\n"+m.offlineStep(1)+"systemctl stop zookeeper; mkdir /small; mount -t tmpfs -o size=4m none /small\n"+
 		"fails "+offlineCommand+" --data-dir /small/troupe; test ! -e /small/troupe\n"+unchanged)
 	wantInOrder(t, out, "nothing has changed", "no room")
 
 	// The copy of this log takes minutes.
 	m.run("zk1", "truncate -s 900G /var/lib/zookeeper/version-2/log.0\n"+
-		"interrupt() { "+offlineCommand+" & await test -e /var/lib/troupe/.version-2.copying/log.0; kill -$1 $!; fails wait $!; }\n"+
-		"interrupt TERM; test -z \"$(ls -A /var/lib/troupe)\"\ninterrupt KILL; test -z \"$(ls /var/lib/troupe)\"\n"+unchanged+
-		"troupe takeover --undo; test -z \"$(ls -A /var/lib/troupe)\"\nrm /var/lib/zookeeper/version-2/log.0")
+		"interrupt() { "+offlineCommand+" --jvm-flags none & await test -e /var/lib/troupe/.version-2.copying/log.0; kill -$1 $!; fails wait $!; }\n"+
+		"interrupt TERM; test -z \"$(ls -A /var/lib/troupe)\"\n"+unchanged+"interrupt KILL; fails systemctl start troupe; test -z \"$(ls /var/lib/troupe)\"\n"+
+		"troupe takeover --undo\n"+unchanged+"test -z \"$(ls -A /var/lib/troupe)\"\nrm /var/lib/zookeeper/version-2/log.0")
 
 	// The service's user has left links to root's files.
 	const private = "find /root/private -printf '%p %u %m %s\\n'"
@@ -247,5 +225,54 @@ func TestMigrations_OfflineCompletesOrChangesNothing(t *testing.T) {
 		"fails "+offlineCommand+" --data-log-dir /var/lib/troupe/log/new\nsystemctl start zookeeper")
 	m.migrateOffline("")
 	m.run("zk1", private+" | diff listing -")
+	m.wantTroupeUnderAWriter("before")
+}
+
+func TestMigrations_OfflineIsRepeatedBesideAMachineThatMissedTheReturn(t *testing.T) {
+	m := newStockMigration(t)
+	m.migrateOffline("")
+	m.create("zk1", "/after")
+	all := m.machines
+	m.run("zk3", "await troupe cli --server 127.0.0.1:2181 get /after; systemctl stop troupe")
+	m.machines = all[:2]
+	m.onAll("systemctl disable --now troupe; systemctl enable --now zookeeper")
+	m.create("zk1", "/returned")
+	m.reboot("zk3")
+	m.migrateOffline("--accept-data-loss")
+	m.machines = all
+	m.onAll("await sh -c '" + troupeStatus + " 2>&1 | grep \"server 3 has the tree of an earlier migration\"'")
+	m.run("zk3", "systemctl stop troupe\n"+offlineCommand+" --accept-data-loss; systemctl start troupe")
+	m.finishAll()
+	m.wantTroupeUnderAWriter("before returned")
+}
+
+func TestMigrations_OfflineNoticesARestartWithOtherFlags(t *testing.T) {
+	m := newStandaloneMigration(t)
+	wantInOrder(t, m.run("zk1", "systemctl stop zookeeper; fails "+offlineCommand+"\nsystemctl start zookeeper\n"+awaitServing), "are not recorded")
+	m.run("zk1", m.offlineStep(1)+`echo 'JAVA_OPTS="$JAVA_OPTS -Djute.maxbuffer=7654321"' >>/etc/default/zookeeper; systemctl stop zookeeper
+systemctl start zookeeper; systemctl stop zookeeper`) // only the journal knows of so short a run
+	wantInOrder(t, m.run("zk1", "fails "+offlineCommand+"\nsystemctl start zookeeper; echo maxCnxns=99 >>/etc/troupe/zoo.cfg"), "has restarted")
+	m.migrateOffline("")
+	m.run("zk1", "grep -x jute.maxbuffer=7654321 /etc/troupe/zoo.cfg; grep -x maxCnxns=99 /etc/troupe/zoo.cfg")
+	m.wantTroupeUnderAWriter("before")
+}
+
+func TestMigrations_OfflineApprovesOnlyWhatTheServiceCanWrite(t *testing.T) {
+	m := newStandaloneMigration(t)
+	checkWith := func(dir string) string {
+		return "sed -i 's|^dataDir=.*|dataDir=" + dir + "|' /etc/troupe/zoo.cfg; fails " + troupeCheck + "; cp zoo.cfg /etc/troupe\n"
+	}
+	out := m.run("zk1", "cp /etc/troupe/zoo.cfg .; mkdir -p /srv/roots/other; install -d -o troupe /usr/local/troupe\n"+
+		"fails "+offlineCommand+" --dry-run --data-dir /usr/local/troupe\nfails "+offlineCommand+" --dry-run --data-dir /srv/roots\n"+
+		checkWith("/usr/local/troupe")+checkWith("/srv/roots"))
+	wantInOrder(t, out, "protects /usr", "cannot write there", "protects /usr", "would not start as the user troupe")
+
+	// A new volume belongs to root, and fails at one boot.
+	m.run("zk1", strings.ReplaceAll(lateVolume, "/srv/volume", "/var/lib/troupe")+"mount /var/lib/troupe")
+	m.migrateOffline("")
+	m.finishAll()
+	m.run("zk1", "systemctl stop troupe; chown -R root: /disk; rm -r /etc/systemd/system/troupe.service.d; touch detached")
+	m.reboot("zk1")
+	m.run("zk1", "await grep 'is not mounted' /var/log/troupe/troupe.log; test ! -e /var/lib/troupe/troupe\nrm detached; await "+troupeStatus)
 	m.wantTroupeUnderAWriter("before")
 }

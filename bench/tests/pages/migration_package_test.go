@@ -51,7 +51,7 @@ const moveVolume = `umount /var/lib/zookeeper; rmdir /var/lib/zookeeper; mkdir /
 sed -i 's|/var/lib/zookeeper|/srv/volume|' /etc/fstab; systemctl daemon-reload; mount /srv/volume; ln -s /srv/volume/zookeeper /var/lib/zookeeper
 `
 
-// migrateInZooKeepersDirectory does the offline migration as the manual of 0.11.0 prints it.
+// migrateInZooKeepersDirectory starts Troupe's service on ZooKeeper's own files.
 func (m *migration) migrateInZooKeepersDirectory() {
 	m.onAll("await troupe cli --server 127.0.0.1:2181 ls /")
 	m.onAll("systemctl stop zookeeper && systemctl disable zookeeper")
@@ -157,7 +157,7 @@ func TestMigrations_MovingOutOfZooKeepersDirectories(t *testing.T) {
 
 	// On one machine, the update comes first.
 	m.run("zk1", updatePackage+"systemctl restart troupe || true")
-	out := m.run("zk1", "await sh -c '"+troupeStatus+" 2>&1 | grep \"permission denied\"'\nfails "+troupeStatus+"\n"+troupeCheck)
+	out := m.run("zk1", "await sh -c '"+troupeStatus+" 2>&1 | grep \"permission denied\"'\nfails "+troupeStatus+"\nfails "+troupeCheck)
 	if wantInOrder(t, out, "would not start as the user troupe"); strings.Contains(out, "OOM") {
 		t.Errorf("the status blames the OOM killer:\n%s", out)
 	}

@@ -91,7 +91,7 @@ func (m *migration) retire() {
 }
 
 // configFiles prints the content, owner and mode of both servers' files.
-const configFiles = "for f in /etc/troupe/* /etc/zookeeper/conf/zoo.cfg*; do stat -c '%n %U %G %a' $f; cat $f; done"
+const configFiles = "for f in $(ls /etc/troupe/* | grep -v jvm-flags) /etc/zookeeper/conf/zoo.cfg*; do stat -c '%n %U %G %a' $f; cat $f; done"
 
 func (m *migration) rememberFiles() {
 	for _, host := range m.machines {

@@ -38,15 +38,17 @@ It restarts nothing, and --undo reverts it. At every stage, --dry-run says which
 machines are done, and what to do next. When all are done, run --cutover on one.
 
 The argument is Troupe's zoo.cfg, by default /etc/troupe/zoo.cfg. If that file
-exists, --prepare and --offline keep its dataDir, dataLogDir and quorumSecretFile.
+exists, --prepare and --offline keep the settings that you have added to it.
 --data-dir and --data-log-dir name other directories, as on a dedicated volume.
 
 --offline prepares a machine whose ZooKeeper is stopped. It derives Troupe's
 zoo.cfg, copies the data, and records where the original is. It starts nothing,
-and --undo reverts it. If ZooKeeper writes again, Troupe's service does not start
-until you repeat --offline, which keeps Troupe's former data aside. After a copy
-by hand, --replaced makes only the record. The package's unit runs --check-start
-as root, because the server's user cannot read ZooKeeper's files.
+and --undo reverts it. First run it with --dry-run while ZooKeeper runs, which
+records the JVM's flags; if you cannot, give them with --jvm-flags. If ZooKeeper
+writes again, Troupe's service does not start until you repeat --offline. That
+needs --accept-data-loss if Troupe has writes that ZooKeeper lacks. The package's
+unit runs --check-start as root, because the server's user cannot read ZooKeeper's
+files.
 
 Servers that you have configured yourself, with follow=, have two other ways:
 
@@ -78,6 +80,7 @@ nothing, and is safe to repeat. --unfinish reverses it, and starts nothing.`
 const takeoverExample = `  troupe takeover --prepare /etc/zookeeper/conf/zoo.cfg
   troupe takeover --dry-run
   troupe takeover --cutover
+  troupe takeover --offline /etc/zookeeper/conf/zoo.cfg --dry-run
   troupe takeover --offline /etc/zookeeper/conf/zoo.cfg
   troupe takeover --finish
   troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
@@ -96,9 +99,10 @@ type takeoverOptions struct {
 	dryRun      bool
 	prepare     string // ZooKeeper's zoo.cfg
 	offline     string // likewise
-	replaced    string // likewise
 	dataDir     string
 	dataLogDir  string
+	jvmFlags    string
+	acceptLoss  bool
 	checkStart  bool
 	quorumPort  int
 	undo        bool
@@ -114,7 +118,7 @@ func (o takeoverOptions) hasMethod() bool { return o.cutover || o.reconfigure ||
 // validate returns a usage error unless the flags ask for one thing.
 func (o takeoverOptions) validate() error {
 	actions := 0
-	for _, isSet := range []bool{o.prepare != "", o.offline != "" || o.undo, o.replaced != "", o.checkStart,
+	for _, isSet := range []bool{o.prepare != "", o.offline != "" || o.undo, o.checkStart,
 		o.cutover, len(o.closed) > 0, o.reconfigure, o.finish, o.unfinish} {
 		if isSet {
 			actions++
@@ -124,7 +128,7 @@ func (o takeoverOptions) validate() error {
 	case o.result && (actions > 0 || o.dryRun):
 		return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
 	case actions > 1, actions == 0 && !o.result && !o.dryRun:
-		return output.Usagef("a takeover needs exactly one of --prepare, --offline, --replaced, --undo, --cutover, --closed, --reconfigure, " +
+		return output.Usagef("a takeover needs exactly one of --prepare, --offline, --undo, --cutover, --closed, --reconfigure, " +
 			"--finish and --unfinish: begin with --prepare and the path of ZooKeeper's zoo.cfg, or ask --dry-run for the next step")
 	case o.undo && o.dryRun:
 		return output.Usagef("--undo has no dry run")
@@ -132,6 +136,8 @@ func (o takeoverOptions) validate() error {
 		return output.Usagef("--unfinish has no dry run")
 	case o.dataDir+o.dataLogDir != "" && o.prepare+o.offline == "":
 		return output.Usagef("--data-dir and --data-log-dir apply only to --prepare and --offline")
+	case (o.jvmFlags != "" || o.acceptLoss) && o.offline == "":
+		return output.Usagef("--jvm-flags and --accept-data-loss apply only to --offline")
 	case o.quorumPort != 0 && o.prepare == "":
 		return output.Usagef("--quorum-port applies only to --prepare")
 	case o.quorumPort < 0 || o.quorumPort > 65535:
@@ -168,11 +174,8 @@ func newTakeover() *cobra.Command {
 			if c.Path == "" && !config.IsSetInEnvironment("follow") { // otherwise a server without a zoo.cfg follows nothing
 				c.Path = inplace.PackageConfig
 			}
-			switch {
-			case o.checkStart:
+			if o.checkStart {
 				return checkStart(cmd, c.Path)
-			case o.replaced != "":
-				return o.runReplaced(cmd, c.Path)
 			}
 			if o.finish || o.unfinish {
 				err = o.runFinish(cmd.Context(), &c, cmd.OutOrStdout())
@@ -228,9 +231,10 @@ func newTakeover() *cobra.Command {
 	cmd.Flags().Lookup("config").Usage = "path of Troupe's zoo.cfg (default $TROUPE_CONFIG, or else " + inplace.PackageConfig + ")"
 	cmd.Flags().StringVar(&o.prepare, "prepare", "", "derive both servers' files from the running ZooKeeper that has this `zoo.cfg`")
 	cmd.Flags().StringVar(&o.offline, "offline", "", "copy the settings and data of the stopped ZooKeeper that has this `zoo.cfg`")
-	cmd.Flags().StringVar(&o.replaced, "replaced", "", "record that a copy by hand has replaced the ZooKeeper that has this `zoo.cfg`")
 	cmd.Flags().StringVar(&o.dataDir, "data-dir", "", "with --prepare or --offline: the `directory` for Troupe's data")
 	cmd.Flags().StringVar(&o.dataLogDir, "data-log-dir", "", "with --prepare or --offline: the `directory` for Troupe's transaction log")
+	cmd.Flags().StringVar(&o.jvmFlags, "jvm-flags", "", "with --offline: ZooKeeper's JVM `flags`, or @FILE, or none, or recorded if a restart has not changed them")
+	cmd.Flags().BoolVar(&o.acceptLoss, "accept-data-loss", false, "with --offline: replace Troupe's data, even if they have writes that ZooKeeper lacks")
 	cmd.Flags().BoolVar(&o.checkStart, "check-start", false, "fail if ZooKeeper has written since --offline; for a unit's ExecStartPre")
 	cmd.Flags().IntVar(&o.quorumPort, "quorum-port", 0, "with --prepare: Troupe's quorum port, the same on all machines (default: the one after ZooKeeper's)")
 	cmd.Flags().BoolVar(&o.undo, "undo", false, "revert --prepare or --offline on this machine, after Troupe has stopped")

@@ -16,7 +16,7 @@ import (
 // forMachine returns what to prepare.
 func (o takeoverOptions) forMachine(oldConfig, configPath string) (inplace.Options, error) {
 	options := inplace.Options{OldConfig: oldConfig, Config: configPath, QuorumPort: o.quorumPort,
-		DataDir: o.dataDir, DataLogDir: o.dataLogDir, DryRun: o.dryRun}
+		DataDir: o.dataDir, DataLogDir: o.dataLogDir, DryRun: o.dryRun, JVMFlags: o.jvmFlags, AcceptsDataLoss: o.acceptLoss}
 	var err error
 	for _, dir := range []*string{&options.DataDir, &options.DataLogDir} {
 		if *dir != "" && err == nil {
@@ -33,14 +33,6 @@ func (o takeoverOptions) runOffline(cmd *cobra.Command, configPath string) error
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	return inplace.PrepareOffline(cmd.Context(), options, service, progress.New(cmd.ErrOrStderr()), cmd.OutOrStdout())
-}
-
-func (o takeoverOptions) runReplaced(cmd *cobra.Command, configPath string) error {
-	service, err := retire.FindService(cmd.Context(), o.replaced)
-	if err != nil {
-		return fmt.Errorf("nothing has changed: %w", err)
-	}
-	return inplace.RecordPredecessor(cmd.Context(), inplace.Options{OldConfig: o.replaced, Config: configPath, DryRun: o.dryRun}, service, cmd.OutOrStdout())
 }
 
 // checkStart fails only with proof, because it decides whether the service starts.

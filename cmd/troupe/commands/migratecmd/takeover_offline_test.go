@@ -1,16 +1,21 @@
 package migratecmd
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/adler32"
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"unicode/utf16"
 
@@ -95,7 +100,13 @@ func (m *offlineMachine) log(txns ...txn) {
 	m.write(path, string(log)+string(make([]byte, 200<<10)))
 }
 
+// offline runs the command for a ZooKeeper without JVM flags.
 func (m *offlineMachine) offline(status int, text string, flags ...string) {
+	m.Helper()
+	m.offlineAsPrinted(status, text, append([]string{"--jvm-flags", "none"}, flags...)...)
+}
+
+func (m *offlineMachine) offlineAsPrinted(status int, text string, flags ...string) {
 	m.Helper()
 	cmdtest.Expect(m.T, status, text, append([]string{"takeover", m.cfg, "--offline", m.oldConfig}, flags...)...)
 }
@@ -113,7 +124,7 @@ func (m *offlineMachine) files() map[string]string {
 	all := map[string]string{}
 	for _, dir := range []string{m.dir, m.dataDir, filepath.Dir(m.cfg)} {
 		require.NoError(m.T, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-			if err == nil && d.Type().IsRegular() {
+			if err == nil && d.Type().IsRegular() && !strings.HasSuffix(path, ".jvm-flags") {
 				all[path] = m.read(path)
 			}
 			return nil // Troupe's directory may not exist
@@ -203,12 +214,11 @@ func TestOffline_CopiesAMembersFilesAndUndoesThat(t *testing.T) {
 	m.write(m.oldData+"/myid", "2\r\n")
 	const module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
 	m.write(m.dir+"/conf/jaas.conf", fmt.Sprintf(`Server { %s user_app="a"; }; QuorumLearner { %[1]s username="peer" password="b"; };`, module))
-	m.write(m.dir+"/conf/java.env", `JVMFLAGS="-Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf -Djute.maxbuffer=$(limit)"`)
 	m.write(m.dir+"/conf/members", "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n")
 	m.write(m.oldConfig, m.read(m.oldConfig)+"initLimit=5\nsyncLimit=2\nquorum.auth.enableSasl=true\ndataLogDir="+logDir+"\ndynamicConfigFile="+m.dir+"/conf/members\n")
 	before := m.files()
-	m.offline(0, "JVM flag jute.maxbuffer", "--data-log-dir", ownLogDir)
-	m.offline(0, "Copied") // it keeps the directories
+	m.offline(0, "Copied", "--data-log-dir", ownLogDir, "--jvm-flags", "-Djava.security.auth.login.config="+m.dir+"/conf/jaas.conf")
+	m.offlineAsPrinted(0, "Copied") // it keeps the directories and the flags
 	require.NoError(t, os.Rename(m.dir+"/conf", m.dir+"/removed"))
 	c, _, err := config.Load(m.cfg)
 	require.NoError(t, err)
@@ -328,17 +338,122 @@ func TestOffline_IsRepeatedAfterAFailedImport(t *testing.T) {
 	m.wantServed("/middle")
 }
 
-func TestOffline_OriginalOfACopyByHandIsNamedAfterwards(t *testing.T) {
+const requireSASL = "sessionRequireClientSASLAuth=true"
+
+// runZooKeeper starts a process that looks like ZooKeeper's in /proc, and returns a function that ends it.
+func (m *offlineMachine) runZooKeeper(flags ...string) (stop func()) {
+	if runtime.GOOS != "linux" {
+		m.Skip("only Linux has /proc")
+	}
+	logs, err := filepath.Glob(m.oldData + "/version-2/log.*")
+	require.NoError(m.T, err)
+	log, err := os.OpenFile(logs[len(logs)-1], os.O_WRONLY, 0)
+	require.NoError(m.T, err)
+	defer log.Close()
+	cmd := exec.Command("sh")
+	cmd.Args = slices.Concat([]string{"java", "-c", "read line"}, flags, []string{"org.apache.zookeeper.server.quorum.QuorumPeerMain", m.oldConfig})
+	cmd.ExtraFiles = []*os.File{log}
+	stdin, err := cmd.StdinPipe()
+	require.NoError(m.T, err)
+	require.NoError(m.T, cmd.Start())
+	stop = sync.OnceFunc(func() {
+		_, err := fmt.Fprintln(stdin)
+		require.NoError(m.T, errors.Join(err, cmd.Wait()))
+	})
+	m.Cleanup(stop)
+	return stop
+}
+
+func (m *offlineMachine) wantLines(lines ...string) {
+	m.Helper()
+	for _, line := range lines {
+		if content := m.read(m.cfg); !slices.Contains(strings.Split(content, "\n"), line) {
+			m.Errorf("the zoo.cfg lacks %s:\n%s", line, content)
+		}
+	}
+}
+
+func TestOffline_TakesTheFlagsThatTheDryRunHasRecorded(t *testing.T) {
 	t.Parallel()
 	m := newOfflineMachine(t)
-	cmdtest.Expect(t, 1, "use --offline", "takeover", m.cfg, "--replaced", m.oldConfig)
-	require.NoError(t, os.CopyFS(m.dataDir, os.DirFS(m.oldData)))
-	m.wantServed("/old")
-	m.offline(1, "already migrated")
-	m.log(txn{op: wire.OpCreate, session: 7, path: "/later"})
-	m.wantServed("/old") // an upgrade refuses nothing
-	cmdtest.Expect(t, 0, "two trees", "takeover", m.cfg, "--replaced", m.oldConfig)
-	cmdtest.Expect(t, 1, "two trees", "start", m.cfg)
-	cmdtest.Expect(t, 0, "only", "takeover", m.cfg, "--undo")
+	m.write(m.dir+"/conf/java.env", "JVMFLAGS=-Dzookeeper.skipACL=yes") // the process does not have it
+	m.offlineAsPrinted(1, "are not recorded")
+	m.offlineAsPrinted(1, "are not recorded", "--jvm-flags", "recorded")
+	m.offlineAsPrinted(1, "must begin with a hyphen", "--jvm-flags", requireSASL)
+	stop := m.runZooKeeper("-Djute.maxbuffer=7654321")
+	m.offlineAsPrinted(0, "are recorded in", "--dry-run")
+	stop()
+	if info, err := os.Stat(m.cfg + ".jvm-flags"); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("the record: %v, %v; want a private file", info, err)
+	}
+	m.offlineAsPrinted(0, "Copied")
+	m.wantLines("jute.maxbuffer=7654321")
+	if strings.Contains(m.read(m.cfg), "skipACL") {
+		t.Error("the zoo.cfg has a flag that ZooKeeper did not run with")
+	}
+
+	m.log(txn{op: wire.OpCreateSession, session: 8})
+	m.offlineAsPrinted(1, "has restarted")
+	m.offlineAsPrinted(0, "Copied", "--jvm-flags", "recorded")
+	m.wantLines("jute.maxbuffer=7654321")
+}
+
+func TestOffline_KeepsTheOperatorsLines(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	own := m.read(m.cfg)
+	m.write(m.oldConfig, m.read(m.oldConfig)+"maxClientCnxns=60\n")
+	m.write(m.cfg, own+"\nsessionRequireClientSASLAuth=false\n")
+	m.offline(1, "remove that line", "--jvm-flags", "-Dzookeeper."+requireSASL)
+	m.write(m.cfg, own+"\nmaxClientCnxns=77\njute.maxbuffer=7654321\n")
+	m.offline(0, "keeps its own value of maxClientCnxns")
+	m.write(m.cfg, m.read(m.cfg)+"maxCnxns=99\n")
+	for range 2 {
+		m.offline(0, "Copied", "--jvm-flags", "-Dzookeeper.enforceQuota=true")
+		m.wantLines("maxClientCnxns=77", "jute.maxbuffer=7654321", "maxCnxns=99", "enforceQuota=true")
+	}
+}
+
+func TestOffline_ReplacesClientWritesOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	m.offline(0, "Copied")
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, "", "cli", "--server", m.address, "create", "/new", "value")
+	cmdtest.Expect(t, 0, "", "stop", m.cfg)
+	m.log(txn{op: wire.OpCloseSession, session: 7}) // ZooKeeper was started by mistake
+	m.offline(1, "that ZooKeeper lacks", "--dry-run")
+	m.offline(1, "that ZooKeeper lacks")
+	m.wantServed("/new")
+
+	// After a rollback with an export, ZooKeeper has those writes.
+	mistaken := m.read(m.oldConfig)
+	cmdtest.Expect(t, 0, "", "export", m.cfg, "--to", m.dir+"/export")
+	m.write(m.oldConfig, mistaken+"dataDir="+m.dir+"/export\n")
+	m.offline(0, "Nothing has changed", "--dry-run")
+
+	m.write(m.oldConfig, mistaken)
+	m.offline(0, "before-migration-", "--accept-data-loss")
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 1, "", "cli", "--server", m.address, "get", "/new")
+}
+
+func TestOffline_KilledFirstCopyKeepsTheServerDown(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	endless := m.oldData + "/version-2/log.0"
+	m.write(endless, "")
+	require.NoError(t, os.Truncate(endless, 900<<30))
+	cmd := exec.CommandContext(t.Context(), cmdtest.Binary(t), "takeover", m.cfg, "--offline", m.oldConfig, "--jvm-flags", "none")
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	for lines := bufio.NewScanner(out); lines.Scan() && lines.Text() != "Copying."; {
+	}
+	require.NoError(t, cmd.Process.Kill())
+	_ = cmd.Wait() // it was killed
+	cmdtest.Expect(t, 1, "was interrupted", "start", m.cfg)
+	require.NoError(t, os.Remove(endless))
+	m.offlineAsPrinted(0, "Copied")
 	m.wantServed("/old")
 }

@@ -60,7 +60,7 @@ func (r *checkReport) checkMigration(ctx context.Context, c *target.ConfigFile) 
 
 // checkLeftovers reports what ties the server to ZooKeeper's package, or to a running ZooKeeper.
 func (r *checkReport) checkLeftovers(cfg *config.Config) {
-	for _, warning := range append(zkpackage.Installed().Warnings(cfg), inplace.BindMountWarnings(cfg)...) {
+	for _, warning := range zkpackage.Installed().Warnings(cfg) {
 		output.Warnf(r.errs, "%s", warning)
 	}
 	if retire.CheckMayRestore(cfg) != nil {

@@ -126,6 +126,9 @@ func (p *plan) checkAccess() (problems []string) {
 		checkWritable("this user", filepath.Dir(f.path))
 		checkWritable("this user", filepath.Dir(linkTarget(f.path)))
 	}
+	if err := daemon.CheckSandbox(c); err != nil {
+		problems = append(problems, err.Error())
+	}
 	if u := serviceuser.Of(c); u != nil {
 		u.WillRead = func(path string) bool { return path == c.File }
 		problems = append(problems, u.Unreadable(c)...)

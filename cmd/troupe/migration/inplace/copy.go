@@ -132,7 +132,7 @@ func deviceOf(path string) string {
 
 func checkWritable(dir string) error {
 	dir = existingPart(dir)
-	if err := unix.Faccessat(unix.AT_FDCWD, dir, unix.W_OK|unix.X_OK, unix.AT_EACCESS); err != nil {
+	if err := serviceuser.TryWriting(dir); err != nil {
 		return fmt.Errorf("cannot write to %s: %w", shown(dir), err)
 	}
 	return nil
@@ -151,7 +151,7 @@ func needsRoot(u *serviceuser.User, dir string) (bool, error) {
 		return false, fmt.Errorf("the server's user, %s, %w", u.Name, err)
 	}
 	above := existingPart(filepath.Dir(dir))
-	if err := u.Try(func() error { return unix.Faccessat(unix.AT_FDCWD, above, unix.X_OK, unix.AT_EACCESS) }); err != nil {
+	if err := u.Try(func() error { return unix.Stat(above+"/.", new(unix.Stat_t)) }); err != nil {
 		return false, fmt.Errorf("the server's user, %s, cannot reach %s: give that user search access to %s and the directories above it",
 			u.Name, shown(dir), shown(above))
 	}

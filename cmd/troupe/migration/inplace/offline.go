@@ -1,7 +1,6 @@
 package inplace
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +24,8 @@ import (
 
 // PrepareOffline gives Troupe a stopped ZooKeeper's settings, and a copy of its data. It never changes ZooKeeper's files.
 //
-// The copy, which may take minutes, goes to a hidden directory. Some renames then put everything in place. While they are in
-// progress the record says so, and CheckStart refuses, so a crash among them leaves no server that serves a part.
+// The copy, which may take minutes, goes to a hidden directory. Some renames then put everything in place. From before the
+// copy until after the renames, the record says so, and CheckStart refuses: a crash leaves no server that serves a part.
 func PrepareOffline(ctx context.Context, o Options, service Service, meter *progress.Meter, out io.Writer) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
@@ -37,10 +36,10 @@ func PrepareOffline(ctx context.Context, o Options, service Service, meter *prog
 	defer unlock()
 	p, err := newOfflinePlan(o, service)
 	if err == nil {
-		err = p.check()
+		err = p.check(ctx)
 	}
-	if err == nil && !o.DryRun {
-		err = errStillRunning(p.running)
+	if err == nil {
+		err = p.saveLaunch()
 	}
 	if err != nil {
 		return fmt.Errorf("nothing has changed: %w", err)
@@ -50,11 +49,14 @@ func PrepareOffline(ctx context.Context, o Options, service Service, meter *prog
 		if p.running != "" {
 			fmt.Fprintf(out, "%s: stop it before you run the command without --dry-run.\n", p.running)
 		}
-		fmt.Fprintln(out, "Nothing has changed.")
+		fmt.Fprintf(out, "ZooKeeper's JVM flags are recorded in %s. Nothing has changed otherwise.\n", shown(p.file.path+launchSuffix))
 		return nil
 	}
+	if err := p.markIncomplete(); err != nil {
+		return fmt.Errorf("nothing has changed: %w", err)
+	}
 	if err := p.stage(ctx, meter, out); err != nil {
-		return fmt.Errorf("nothing has changed: %w", errors.Join(err, removeStaging(p.user, p.config)))
+		return fmt.Errorf("nothing has changed: %w", errors.Join(err, removeStaging(p.user, p.config), p.restoreRecord()))
 	}
 	if err := p.commit(context.WithoutCancel(ctx), out); err != nil {
 		return fmt.Errorf("the migration is incomplete, so repeat or undo it: %w", err)
@@ -100,6 +102,27 @@ func (p *offlinePlan) print(out io.Writer) {
 	}
 }
 
+// markIncomplete keeps the server from starting until commit has finished.
+func (p *offlinePlan) markIncomplete() error {
+	p.record.Offline.IsIncomplete = true
+	begun := p.record
+	if p.earlier != nil { // after a crash, the earlier attempt's files must not look edited
+		begun.NewFiles = maps.Clone(begun.NewFiles)
+		maps.Copy(begun.NewFiles, p.earlier.NewFiles)
+	}
+	_, conf := p.accessOfFiles()
+	return begun.save(p.file.path, conf)
+}
+
+// restoreRecord reverts markIncomplete.
+func (p *offlinePlan) restoreRecord() error {
+	if p.earlier == nil {
+		return removeRecord(p.file.path)
+	}
+	_, conf := p.accessOfFiles()
+	return p.earlier.save(p.file.path, conf)
+}
+
 // stage makes the hidden copy, and proves that ZooKeeper has not run meanwhile.
 func (p *offlinePlan) stage(ctx context.Context, meter *progress.Meter, out io.Writer) error {
 	for _, dir := range ownDirs(p.config) {
@@ -129,18 +152,6 @@ func (p *offlinePlan) stage(ctx context.Context, meter *progress.Meter, out io.W
 func (p *offlinePlan) commit(ctx context.Context, out io.Writer) error {
 	r, c := &p.record, p.config
 	data, conf := p.accessOfFiles()
-	if err := durable.MkdirAll(filepath.Dir(c.File), 0o755); err != nil {
-		return err
-	}
-	r.Offline.IsIncomplete = true
-	begun := *r
-	if p.earlier != nil { // after a crash, the earlier attempt's files must not look edited
-		begun.NewFiles = maps.Clone(r.NewFiles)
-		maps.Copy(begun.NewFiles, p.earlier.NewFiles)
-	}
-	if err := begun.save(c.File, conf); err != nil {
-		return err
-	}
 	err := p.user.Try(func() error {
 		if err := keepAside(c, p.earlier.hasCopiedTo(c), out); err != nil {
 			return err
@@ -194,7 +205,7 @@ func (p *offlinePlan) printNext(ctx context.Context, out io.Writer) {
 	fmt.Fprintf(out, "Next, once ZooKeeper is stopped on all machines: %s\nOnce Troupe serves: %s\n", next.startTroupe, next.retireOld)
 }
 
-// undoOffline reverts PrepareOffline or RecordPredecessor. It keeps the data that Troupe has written.
+// undoOffline reverts PrepareOffline. It keeps the data that Troupe has written.
 func (r *record) undoOffline(ctx context.Context, c *config.Config, out io.Writer) error {
 	if r.Offline.IsManual {
 		fmt.Fprintf(out, "This machine was migrated by hand, so only %s is removed.\n", apache.PreparationFile(c.File))
@@ -244,25 +255,6 @@ func (r *record) revertOffline(ctx context.Context, c *config.Config, out io.Wri
 		return err
 	}
 	return removeRecord(c.File)
-}
-
-// removeAbandonedCopy frees the space that a PrepareOffline has taken before it was killed.
-func removeAbandonedCopy(configPath string) error {
-	c, err := config.LoadPartial(configPath)
-	if err != nil {
-		return nil // without a zoo.cfg, the directories are not known
-	}
-	c.File = configPath
-	c.DataLogDir = cmp.Or(c.DataLogDir, c.DataDir)
-	if !slices.ContainsFunc(ownDirs(&c), func(dir string) bool { return exists(filepath.Join(dir, stagingDir)) }) {
-		return nil
-	}
-	unlock, err := lockConfigDir(configPath)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return removeStaging(serviceuser.Of(&c), &c)
 }
 
 // OfflineNext returns the next step on a machine that is prepared for an offline migration, and whose server has not started.

@@ -2,6 +2,7 @@ package inplace
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,16 +38,20 @@ type offlinePlan struct {
 	data    []dataFile
 	user    *serviceuser.User // nil if the server runs as this process's user
 	running string            // what shows that ZooKeeper runs; "" if nothing does
+
+	launch       launch
+	usesRecord   bool  // the launch is the recorded one, and the operator has not confirmed it
+	flagsProblem error // why ZooKeeper's JVM flags are not known
 }
 
 // newOfflinePlan derives the files, and changes nothing.
 func newOfflinePlan(o Options, service Service) (*offlinePlan, error) {
-	p := &offlinePlan{copies: map[string]*file{}}
+	p := &offlinePlan{plan: plan{options: o}, copies: map[string]*file{}}
 	if err := p.read(o, service); err != nil {
 		return nil, err
 	}
 	if err := p.derive(o); err != nil {
-		return nil, err
+		return nil, cmp.Or(p.flagsProblem, err) // a missing flag may be the cause
 	}
 	p.user = serviceuser.Of(p.config)
 	p.running = p.old.whyRunning(p.config, p.files)
@@ -72,17 +77,12 @@ func (p *offlinePlan) read(o Options, service Service) error {
 		return fmt.Errorf("%s was prepared for a live migration: first run '%s'", path, earlier.undoCommand(path))
 	}
 	p.earlier = earlier
-	if p.old, err = readStoppedServer(oldPath, service); err != nil {
+	o.OldConfig = oldPath
+	o.Config = path
+	if err := p.readOldServer(o, service); err != nil {
 		return err
 	}
-	err = readerOf(p.old.settings.dirs()...).Try(func() (err error) {
-		p.files, err = p.old.findFiles()
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	p.record = record{OldConfig: oldPath, OldUnit: service.Unit, Offline: &offline{Original: p.old.original()}}
+	p.record = record{OldConfig: oldPath, OldUnit: cmp.Or(p.launch.Unit, service.Unit), Offline: &offline{Original: p.old.original()}}
 	if p.isRepeat = earlier != nil; p.isRepeat {
 		p.record.NewFiles = maps.Clone(earlier.NewFiles)
 	}
@@ -108,9 +108,17 @@ func (p *offlinePlan) derive(o Options) error {
 		return err
 	}
 	earlierFiles := p.record.NewFiles
-	if isEdited := p.chooseTroupeFile(strings.Join(lines, "\n") + "\n"); isEdited &&
-		(p.record.DataDir != p.present.DataDir || p.record.DataLogDir != p.present.DataLogDir) {
+	derived := strings.Join(lines, "\n") + "\n"
+	switch isEdited, err := p.chooseTroupeFile(derived); {
+	case err != nil:
+		return err
+	case !isEdited:
+	case p.record.DataDir != p.present.DataDir, p.record.DataLogDir != p.present.DataLogDir:
 		return fmt.Errorf("%s has been edited, and names other directories: change them there", p.file.path)
+	default:
+		if p.file.wanted, err = p.withNewLines(p.file.current, derived); err != nil {
+			return err
+		}
 	}
 	for path, written := range earlierFiles { // Undo still has to remove a copy that is no longer needed
 		p.record.NewFiles[path] = cmp.Or(p.record.NewFiles[path], written)
@@ -274,11 +282,18 @@ func (p *offlinePlan) loadDraft(content string) (_ *config.Config, warnings []st
 }
 
 // check returns all that would fail after the files are written, and adds warnings to the plan.
-func (p *offlinePlan) check() error {
+func (p *offlinePlan) check(ctx context.Context) error {
 	if err := p.checkTroupeIsStopped(); err != nil {
 		return err
 	}
-	if err := p.checkIsWanted(); err != nil {
+	if err := errStillRunning(p.running); err != nil && !p.options.DryRun {
+		return err
+	}
+	var unwanted error
+	if !p.options.AcceptsDataLoss {
+		unwanted = p.checkIsWanted()
+	}
+	if err := errors.Join(unwanted, p.checkFlags(ctx)); err != nil {
 		return err
 	}
 	for _, dir := range p.old.settings.dirs() {
@@ -286,7 +301,9 @@ func (p *offlinePlan) check() error {
 			return fmt.Errorf("%s is left from an earlier migration, and would make this one look finished: move it to a safe place", shown(path))
 		}
 	}
-	p.checkFlags()
+	if len(p.config.Follow) > 0 {
+		return fmt.Errorf("%s has a follow= line, which is for a live migration: remove it", p.file.path)
+	}
 	problems := slices.Concat(p.checkVolumes(), p.checkSpace(), p.checkOfflineAccess())
 	if len(problems) > 0 {
 		return refusal("this machine is not ready", problems)
@@ -303,62 +320,11 @@ func (p *offlinePlan) checkTroupeIsStopped() error {
 		switch _, runs, err := daemon.LockHolderIgnoringKilled(dir); {
 		case err != nil:
 			return err
-		case runs && p.earlier == nil:
-			return fmt.Errorf("a Troupe server is running: first run '%s'. If you have already migrated this machine by hand, use --replaced instead",
-				p.record.commands(p.file.path).stopTroupe)
 		case runs:
 			return fmt.Errorf("a Troupe server is running: to migrate again, first run '%s'", p.record.commands(p.file.path).stopTroupe)
 		}
 	}
 	return nil
-}
-
-// checkIsWanted returns an error if the command is repeated by mistake: ZooKeeper has not run, so Troupe has the newer tree.
-func (p *offlinePlan) checkIsWanted() error {
-	entries, err := os.ReadDir(p.present.StateDir())
-	isEmpty := errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 // a failed import leaves the directory
-	if isEmpty || p.running != "" || p.earlier != nil && p.earlier.Offline.IsIncomplete {
-		return nil
-	}
-	copied, err := copiedZxid(p.present)
-	again := "move " + dataDirs(p.present) + " to a safe place"
-	if p.earlier != nil {
-		copied, err = p.earlier.Offline.Zxid, nil
-	}
-	if p.earlier != nil && !p.earlier.Offline.IsManual {
-		again = "run '" + p.earlier.undoCommand(p.file.path) + "', which keeps them"
-	}
-	if last, lastErr := p.files.LastZxid(); err != nil || lastErr != nil || last > copied || copied == 0 && p.earlier == nil {
-		return errors.Join(err, lastErr)
-	}
-	return fmt.Errorf("this machine is already migrated, and ZooKeeper has written nothing since, so Troupe's data are the newer ones. "+
-		"To migrate again all the same, as you must if the other machines do, first %s", again)
-}
-
-// checkFlags warns of the JVM flags that the files do not reveal.
-func (p *offlinePlan) checkFlags() {
-	missing := p.old.unknownFlags
-	if process, runs := p.old.findProcess(); runs {
-		flags, err := process.Flags()
-		if err != nil {
-			p.warnf("%v", err)
-		}
-		for _, s := range config.ApacheSettings(nil, flags, process.WorkingDir) {
-			if s.Support != config.Ignored {
-				missing = append(missing, s.Name)
-			}
-		}
-	}
-	for _, name := range missing {
-		if p.old.settings.value(name) != "" || slices.Contains(locationKeys, name) {
-			continue
-		}
-		effect := "which Troupe would lack"
-		if (config.ApacheSetting{Name: name}).MayRestrictAccess() {
-			effect = "without which Troupe may admit clients that ZooKeeper refuses"
-		}
-		p.warnf("the files do not reveal the value of ZooKeeper's JVM flag %s, %s: add that key to %s before you start Troupe", name, effect, p.file.path)
-	}
 }
 
 // checkOfflineAccess checks that this process can write the configuration, and that the server can read what is not copied.
@@ -370,6 +336,9 @@ func (p *offlinePlan) checkOfflineAccess() (problems []string) {
 		if _, err := needsRoot(p.user, dir); err != nil {
 			problems = append(problems, err.Error())
 		}
+	}
+	if err := daemon.CheckSandbox(p.config); err != nil {
+		problems = append(problems, err.Error())
 	}
 	if p.user != nil {
 		p.user.WillRead = func(path string) bool { return path == p.file.path || path == myIDFile(p.config.DataDir) }

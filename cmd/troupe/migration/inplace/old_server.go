@@ -26,9 +26,7 @@ type oldServer struct {
 	members  []membership.Server // sorted by id
 	id       wire.ServerID
 
-	// These are set only for a stopped server.
-	workingDir   string
-	unknownFlags []string // the keys of the JVM flags whose values the files do not reveal
+	workingDir string // set only for a stopped server
 }
 
 type settings []config.ApacheSetting

@@ -115,7 +115,8 @@ func (o *Original) checkNoLaterWrites(configPath string) error {
 	}
 	next := (&record{OldConfig: o.Config, Offline: &offline{}}).commands(configPath)
 	return fmt.Errorf("%w, so there are two trees: %s has writes after zxid %v, which this server lacks. Choose one tree for all machines. "+
-		"To keep ZooKeeper's, leave Troupe stopped and disabled, or migrate again: stop both, and run '%s'. "+
+		"To keep ZooKeeper's, leave Troupe stopped and disabled, or migrate again, which discards Troupe's writes: "+
+		"stop Troupe, run '%s --accept-data-loss --dry-run' while ZooKeeper runs, stop ZooKeeper, and repeat that without --dry-run. "+
 		"To keep Troupe's and discard those writes, stop ZooKeeper, run '%s', start Troupe, and run '%s'",
 		ErrDiverged, shown(log), o.Zxid, next.prepare, strings.Join(moves, " && "), next.retireOld)
 }

@@ -31,6 +31,9 @@ type Options struct {
 	// DataDir and DataLogDir are Troupe's, as absolute paths. "" keeps those in Config.
 	DataDir, DataLogDir string
 	DryRun              bool
+	// These are for an offline migration.
+	JVMFlags        string // ZooKeeper's, in place of the recorded ones; or noFlags, or recordedFlags
+	AcceptsDataLoss bool   // Troupe's present data are replaced, even if they are the newer ones
 }
 
 // resolve returns the absolute paths of both files, and the record of an earlier preparation from the same ZooKeeper, or nil.
@@ -291,20 +294,24 @@ func (p *plan) freeLoopbackPort(after int) int {
 }
 
 // chooseTroupeFile decides on Troupe's zoo.cfg. It keeps one that the operator has edited since an earlier preparation.
-func (p *plan) chooseTroupeFile(derived string) (isEdited bool) {
+func (p *plan) chooseTroupeFile(derived string) (isEdited bool, err error) {
 	f, r := p.file, &p.record
-	if p.isRepeat && isDerived(f.current) && f.current != derived && digest(f.current) != r.NewFiles[f.path] {
-		p.warnf("%s has been edited, and stays as it is: remove it to have it derived again", f.path)
-		f.wanted = f.current
-		return true
+	if f.wanted, err = p.withOwnLines(derived); err != nil {
+		return false, err
 	}
-	f.wanted = derived
-	r.NewFiles = map[string]string{f.path: digest(derived)}
-	return false
+	if p.isRepeat && isDerived(f.current) && f.current != f.wanted && digest(f.current) != r.NewFiles[f.path] {
+		p.warnf("%s has been edited, and keeps its lines: remove it to have it derived again", f.path)
+		f.wanted = f.current
+		return true, nil
+	}
+	r.NewFiles = map[string]string{f.path: digest(f.wanted)}
+	return false, nil
 }
 
 func (p *plan) settleTroupeFile(derived string) error {
-	p.chooseTroupeFile(derived)
+	if _, err := p.chooseTroupeFile(derived); err != nil {
+		return err
+	}
 	c, warnings, err := p.load([]string{p.file.wanted})
 	p.config = c
 	p.warnings = append(p.warnings, warnings...)

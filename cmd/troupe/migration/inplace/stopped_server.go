@@ -24,35 +24,22 @@ import (
 // OldPackageConfig is the zoo.cfg of Debian's and Bigtop's ZooKeeper.
 const OldPackageConfig = "/etc/zookeeper/conf/zoo.cfg"
 
-// debianDefaults is the file from which Debian's init script takes JVM flags.
-const debianDefaults = "/etc/default/zookeeper"
-
-// Service is what the systemd unit of a stopped ZooKeeper says about it. It is zero if there is none.
+// Service is the systemd unit of a ZooKeeper. It is zero if there is none.
 type Service struct {
-	Unit        string // without the suffix
-	WorkingDir  string // "" if it is not known
-	Environment map[string]string
-	Flags       []string // for the JVM, in the unit's command or its wrapper script
+	Unit       string // without the suffix
+	WorkingDir string // "" if it is not known
 }
 
-// readStoppedServer reads a server's settings from its files alone.
-func readStoppedServer(path string, service Service) (*oldServer, error) {
-	o := &oldServer{path: path, id: wire.Nobody}
+// readStoppedServer reads a server's files. workingDir may be "".
+func readStoppedServer(path, workingDir string, flags []string) (*oldServer, error) {
+	o := &oldServer{path: path, flags: flags, id: wire.Nobody}
 	lines, err := readProperties(path)
 	if err != nil {
 		return nil, err
 	}
-	if o.workingDir, err = findWorkingDir(path, lines, service.WorkingDir); err != nil {
+	if o.workingDir, err = findWorkingDir(path, lines, workingDir); err != nil {
 		return nil, err
 	}
-	defaults := ""
-	if zkprocess.IsSameFile(path, OldPackageConfig) {
-		defaults = debianDefaults
-	}
-	if o.flags, o.unknownFlags, err = config.StartScriptFlags(filepath.Dir(path), service.Environment, defaults); err != nil {
-		return nil, fmt.Errorf("cannot read ZooKeeper's JVM flags: %w. %s", err, flagsMatter)
-	}
-	o.flags = append(o.flags, service.Flags...)
 	o.settings = config.ApacheSettings(lines, o.flags, o.workingDir)
 	if dynamic := o.settings.value(dynamicKey); dynamic != "" {
 		more, err := readProperties(dynamic)

@@ -34,7 +34,7 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 			return fmt.Errorf("nothing has changed: %w", err)
 		}
 		fmt.Fprintf(out, "Nothing to undo: %s is not prepared.\n", configPath)
-		return removeAbandonedCopy(configPath)
+		return nil
 	}
 	if r.Offline != nil {
 		return r.undoOffline(ctx, r.presentDirs(configPath), out)

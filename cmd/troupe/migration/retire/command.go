@@ -1,11 +1,17 @@
 package retire
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+
+	"mvdan.cc/sh/v3/expand"
+	"mvdan.cc/sh/v3/shell"
+	"mvdan.cc/sh/v3/syntax"
 
 	"troupe/cmd/troupe/migration/inplace"
 	"troupe/wire/properties"
@@ -18,6 +24,7 @@ import (
 const (
 	packagedConfig = inplace.OldPackageConfig
 	maxScriptBytes = 64 << 10
+	maxNesting     = 2
 )
 
 var (
@@ -26,87 +33,96 @@ var (
 	launcher = regexp.MustCompile(`\.(QuorumPeerMain|ZooKeeperServerMain)$|^zkServer\.sh$|/(zkServer\.sh|zookeeper-server(-start(\.sh)?)?|init\.d/zookeeper)$`)
 	// zooKeeperName matches the names that are given to ZooKeeper's own unit.
 	zooKeeperName = regexp.MustCompile(`^((apache|confluent|hadoop|kafka|pulsar)[-_])?(zookeeper(-server|d)?|zk)\.service$`)
-
-	unitAssignment = regexp.MustCompile(`"(\w+)=([^"]*)"|(\w+)=("[^"]*"|\S*)`)
-	fileAssignment = regexp.MustCompile(`(?m)^[ \t]*(?:export[ \t]+)?(\w+)=(.*)$`)
-	// shellStatement matches an assignment, or the inclusion of a file.
-	shellStatement = regexp.MustCompile(`(?m)(?:^|[\s;'])(?:([A-Za-z_]\w*)=("[^"]*"|'[^']*'|[^\s;]*)|(?:\.|source)[ \t]+([^\s;]+))`)
-	execLine       = regexp.MustCompile(`(?m)^[ \t]*exec[ \t].*$`)
-	commentLine    = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
-	jvmProperty    = regexp.MustCompile(`-D[\w.-]+=[^\s"';]*`)
 )
 
 // command is what a unit runs, as far as its text says.
 type command struct {
-	text      string // with the variables expanded
 	words     []string
 	variables map[string]string
 }
 
 func (u unit) command() command {
 	c := command{variables: map[string]string{}}
-	for _, m := range unitAssignment.FindAllStringSubmatch(u["Environment"], -1) {
-		c.variables[m[1]+m[3]] = unquote(m[2] + m[4])
+	assignments, _ := shell.Fields(u["Environment"], func(string) string { return "" }) // none if systemd's quoting is not a shell's
+	for _, assignment := range assignments {
+		name, value, _ := strings.Cut(assignment, "=")
+		c.variables[name] = value
 	}
 	for path := range strings.FieldsSeq(u["EnvironmentFiles"]) {
-		for _, m := range fileAssignment.FindAllStringSubmatch(readScript(path), -1) {
-			c.variables[m[1]] = c.expand(unquote(m[2]))
-		}
+		c.evaluate(readScript(path), 0)
 	}
 	start := strings.ReplaceAll(u["ExecStart"], "$$", "$")
-	c.evaluate(start, true)
-	if c.set(start); c.launcher() != "" {
+	if _, shown, isShown := strings.Cut(start, "argv[]="); isShown { // 'systemctl show' prints the arguments without quotes
+		start, _, _ = strings.Cut(shown, " ; ignore_errors=")
+	}
+	if c.words = slices.Concat(c.evaluate(start, maxNesting)...); c.launcher() != "" {
 		return c
 	}
-	direct := c
-	for _, word := range direct.words {
-		if readPrefix(word, 2) != "#!" {
-			continue
+	i := slices.IndexFunc(c.words, func(word string) bool { return readPrefix(word, 2) == "#!" })
+	if i < 0 {
+		return c
+	}
+	calls := c.evaluate(readScript(c.words[i]), 1)
+	for _, call := range calls {
+		last := command{words: slices.Concat(c.words, call), variables: c.variables}
+		if call[0] == "exec" && last.launcher() != "" && !slices.Contains(last.words, "status") && !slices.Contains(last.words, "stop") {
+			return last
 		}
-		script := commentLine.ReplaceAllString(strings.ReplaceAll(readScript(word), "\\\n", " "), "")
-		c.evaluate(script, true)
-		for _, line := range execLine.FindAllString(script, -1) {
-			if c.set(direct.text + " " + line); c.launcher() != "" && !slices.Contains(c.words, "status") && !slices.Contains(c.words, "stop") {
-				return c
+	}
+	if zooKeeperName.MatchString(u.name()) {
+		c.words = append(c.words, slices.Concat(calls...)...)
+	}
+	return c
+}
+
+// evaluate notes the variables that a script sets, and returns the words of its commands, up to any syntax error. It follows
+// "source" and "sh -c" to a depth.
+func (c *command) evaluate(script string, depth int) (calls [][]string) {
+	config := &expand.Config{
+		Env:       expand.FuncEnviron(func(name string) string { return c.variables[name] }),
+		CmdSubst:  func(io.Writer, *syntax.CmdSubst) error { return nil },
+		ProcSubst: func(*syntax.ProcSubst) (string, error) { return "", nil },
+	}
+	textOf := func(word *syntax.Word) string {
+		text, _ := expand.Literal(config, word) // "" if only a shell could compute it
+		return text[:min(len(text), maxScriptBytes)]
+	}
+	visit := func(node syntax.Node) bool {
+		switch n := node.(type) {
+		case *syntax.Assign:
+			if n.Name != nil && n.Value != nil {
+				c.variables[n.Name.Value] = textOf(n.Value)
+			}
+		case *syntax.CallExpr:
+			var words []string
+			for i, word := range n.Args {
+				text := textOf(word)
+				switch previous := n.Args[max(i-1, 0)].Lit(); {
+				case depth > 0 && i > 0 && (previous == "." || previous == "source"):
+					c.evaluate(readScript(text), 0)
+				case depth > 0 && strings.HasPrefix(previous, "-") && strings.HasSuffix(previous, "c"):
+					words = append(words, slices.Concat(c.evaluate(text, depth-1)...)...)
+				default:
+					words = append(words, strings.FieldsFunc(text, func(r rune) bool { return r == '=' || unicode.IsSpace(r) })...)
+					if name, value, found := strings.Cut(text, "="); found && syntax.ValidName(name) { // an argument of env
+						c.variables[name] = value
+					}
+				}
+			}
+			if len(words) > 0 {
+				calls = append(calls, words)
 			}
 		}
-		if zooKeeperName.MatchString(u.name()) {
-			c.set(direct.text + " " + script)
-			return c
-		}
-		break
+		return true
 	}
-	return direct
-}
-
-func (c *command) set(text string) {
-	c.text = c.expand(text)
-	c.words = strings.FieldsFunc(c.text, func(r rune) bool { return strings.ContainsRune(" \t\r\n;='\"", r) })
-}
-
-// evaluate notes the variables that a script sets.
-func (c *command) evaluate(script string, followsInclusions bool) {
-	for _, m := range shellStatement.FindAllStringSubmatch(script, -1) {
-		if m[1] != "" {
-			c.variables[m[1]] = c.expand(unquote(m[2]))
-		} else if followsInclusions {
-			c.evaluate(commentLine.ReplaceAllString(readScript(c.expand(unquote(m[3]))), ""), false)
+	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(script)) {
+		if err != nil {
+			break
 		}
+		syntax.Walk(statement, visit)
 	}
+	return calls
 }
-
-func (c *command) expand(text string) string {
-	expanded := os.Expand(text, func(name string) string {
-		name, fallback, _ := strings.Cut(name, ":-")
-		if value := c.variables[name]; value != "" {
-			return value
-		}
-		return fallback
-	})
-	return expanded[:min(len(expanded), maxScriptBytes)]
-}
-
-func unquote(value string) string { return strings.Trim(value, " \t\r\"'") }
 
 func readScript(path string) string { return readPrefix(path, maxScriptBytes) }
 
@@ -209,16 +225,4 @@ func (u unit) zooKeeperConfig() string {
 		return filepath.Join(filepath.Dir(packagedConfig), file)
 	}
 	return ""
-}
-
-// service returns what the unit adds to the settings in ZooKeeper's files.
-func (u unit) service() inplace.Service {
-	c := u.command()
-	text := c.text
-	if home := u.pulsarHome(c); home != "" {
-		scripts := readScript(filepath.Join(home, "bin/pulsar")) + "\n" + readScript(filepath.Join(home, "conf/pulsar_env.sh"))
-		text = commentLine.ReplaceAllString(scripts, "") + " " + c.variables["PULSAR_EXTRA_OPTS"]
-	}
-	flags := slices.DeleteFunc(jvmProperty.FindAllString(text, -1), func(flag string) bool { return strings.Contains(flag, "$") })
-	return inplace.Service{Unit: strings.TrimSuffix(u.name(), ".service"), WorkingDir: u.workingDir(), Environment: c.variables, Flags: flags}
 }

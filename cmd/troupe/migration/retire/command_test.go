@@ -1,7 +1,6 @@
 package retire
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -16,9 +15,8 @@ func TestUnit_IsRecognizedThroughShellsAndWrappers(t *testing.T) {
 	}.writeTo(t, t.TempDir())
 	for _, c := range []struct {
 		name, lines, want string
-		wantFlags         []string
 	}{
-		{name: "a", lines: "ExecStart=/bin/sh -c 'set -x; . DIR/environment; exec java $$OPTS $$ZOOMAIN $$ZOOCFG'", want: "/srv/a.cfg", wantFlags: []string{"-Da=b"}},
+		{name: "a", lines: "ExecStart=/bin/sh -c 'set -x; . DIR/environment; exec java $$OPTS $$ZOOMAIN $$ZOOCFG'", want: "/srv/a.cfg"},
 		{name: "a", lines: "EnvironmentFile=-DIR/environment\nExecStart=java \\\n $ZOOMAIN ${ZOOCFG}", want: "/srv/a.cfg"},
 		{name: "a", lines: "ExecStart=DIR/runs\nExecStart=\nExecStart=-DIR/execs", want: "/opt/zk/a.cfg"},
 		{name: "a", lines: "ExecStart=/opt/pulsar/bin/pulsar zookeeper", want: "/opt/pulsar/conf/zookeeper.conf"},
@@ -30,8 +28,8 @@ func TestUnit_IsRecognizedThroughShellsAndWrappers(t *testing.T) {
 		{name: "a", lines: "ExecStart=/opt/pulsar/bin/pulsar broker"},
 	} {
 		u := parseUnitFile(c.name+".service", strings.ReplaceAll(c.lines, "DIR/", dir+"/"))
-		if got, flags := u.zooKeeperConfig(), u.service().Flags; got != c.want || !slices.Equal(flags, c.wantFlags) {
-			t.Errorf("%s with %q: got %q and %q, want %q and %q", c.name, c.lines, got, flags, c.want, c.wantFlags)
+		if got := u.zooKeeperConfig(); got != c.want {
+			t.Errorf("%s with %q: got %q, want %q", c.name, c.lines, got, c.want)
 		}
 	}
 }

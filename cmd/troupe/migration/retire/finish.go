@@ -175,7 +175,7 @@ func (p *plan) printOutcome(ctx context.Context, out io.Writer) {
 	case len(p.dirs) == 0:
 		fmt.Fprintln(out, "No data of ZooKeeper were found on this machine. Retire it by hand where it has run: see Finish the migration in 'troupe help migration'.")
 	case len(foreignDirs(p.config, p.dirs)) == 0 && hasOnlyACopy(p.config, p.prepared):
-		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, %s.\n", nameOriginal(p.config))
+		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, %s.\n", retireByHand)
 	case len(p.units) == 0:
 		fmt.Fprintln(out, "No unmasked systemd unit of ZooKeeper was found: remove ZooKeeper from whatever else starts it.")
 	}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/importer"
-	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/migration/inplace"
 	"troupe/cmd/troupe/migration/zkprocess"
@@ -87,7 +87,7 @@ func FindService(ctx context.Context, oldConfig string) (inplace.Service, error)
 		func(u unit) bool { return u.name() == packagedUnit && u.isOpaque() && u["ActiveState"] != "active" },
 	} {
 		if i := slices.IndexFunc(units, matches); i >= 0 {
-			return units[i].service(), nil
+			return inplace.Service{Unit: strings.TrimSuffix(units[i].name(), ".service"), WorkingDir: units[i].workingDir()}, nil
 		}
 	}
 	return inplace.Service{}, nil
@@ -140,10 +140,9 @@ func (p *plan) checkOriginalIsFound(units []unit) error {
 	if !hasOldData(p.config.DataDir) { // the migration was live, to this new machine
 		return nil
 	}
-	return fmt.Errorf("%s has only a copy of ZooKeeper's data, and the command of %s does not say where the original is: %s, or mask that unit",
-		p.config.DataDir, units[i].name(), nameOriginal(p.config))
+	return fmt.Errorf("%s has only a copy of ZooKeeper's data, and the command of %s does not say where the original is: %s",
+		p.config.DataDir, units[i].name(), retireByHand)
 }
 
-func nameOriginal(c *config.Config) string {
-	return "name ZooKeeper's file with 'troupe takeover" + output.ConfigArgument(c.File) + " --replaced zoo.cfg', and repeat --finish"
-}
+// retireByHand is the remedy if Finish does not find the original.
+const retireByHand = "mask ZooKeeper's unit and replace its version-2 by hand, as 'Retire the old servers' in 'troupe help live-migration' shows"
