@@ -91,6 +91,9 @@ func (t *Target) dialMember(ctx context.Context, m health.Member) (*remote.Admin
 	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
 	defer cancel()
 	admin, err := t.adminOf(m)
+	if err == nil {
+		admin = t.preferSocket(ctx, admin)
+	}
 	address := m.ClientAddress
 	if t.Config != nil {
 		if line, isListed := t.Config.List().Server(m.ID); isListed {
@@ -139,11 +142,7 @@ func (t *Target) OwnAdmin(ctx context.Context) (*remote.AdminClient, error) {
 		if err != nil {
 			return nil, err
 		}
-		if socket := t.ownedSocketBehind(ctx, port); socket != nil {
-			port.Close()
-			return socket, nil
-		}
-		return port, nil
+		return t.preferSocket(ctx, port), nil
 	}
 	r, reporter, err := remote.FetchHealthAndReporter(ctx, t.ID.TLS, t.Servers)
 	if err != nil {

@@ -93,6 +93,16 @@ func (t *Target) ownedSocketAt(ctx context.Context, addresses []string) *remote.
 	return nil
 }
 
+// preferSocket replaces the client of an admin port by that of its server's local socket, if ownedSocketAt would use it.
+func (t *Target) preferSocket(ctx context.Context, port *remote.AdminClient) *remote.AdminClient {
+	socket := t.ownedSocketBehind(ctx, port)
+	if socket == nil {
+		return port
+	}
+	port.Close()
+	return socket
+}
+
 // ownedSocketBehind is like ownedSocketAt for the server at an admin port.
 func (t *Target) ownedSocketBehind(ctx context.Context, port *remote.AdminClient) *remote.AdminClient {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)

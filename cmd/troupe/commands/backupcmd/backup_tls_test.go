@@ -13,7 +13,7 @@ import (
 	"troupe/cmd/troupe/commands/cmdtest"
 )
 
-// If the admin server requires client certificates, a user can take a backup with such a certificate, without read
+// If the admin server requires client certificates, a super user can take a backup with such a certificate, without read
 // access to the server's keys or data.
 func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 	t.Parallel()
@@ -23,7 +23,7 @@ func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 		"stranger.pem": certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("user")).PEM(t)})
 	for _, https := range []string{"admin.forceHttps=true", "admin.portUnification=true"} {
 		lines := []string{"admin.serverAddress=127.0.0.1", cmdtest.AdminPort(t), https, "client.portUnification=true",
-			"enforce.auth.enabled=true", "enforce.auth.schemes=x509"}
+			"enforce.auth.enabled=true", "enforce.auth.schemes=x509", "X509AuthenticationProvider.superUser=CN=user"}
 		for _, prefix := range []string{"ssl.quorum.", "ssl."} {
 			lines = append(lines, prefix+"keyStore.location="+dir+"/server.pem", prefix+"trustStore.location="+dir+"/ca.pem")
 		}

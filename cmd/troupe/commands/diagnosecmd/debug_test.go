@@ -82,9 +82,9 @@ func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
 	cmdtest.Expect(t, 1, "", "cli", "--server", e.Servers[0].Addr, "--auth", "sasl:bob:"+wrongPassword, "ls", "/")
 
 	anonymous := filepath.Join(dir, "anonymous.tar.gz")
-	cmdtest.Expect(t, 0, "server-2/log and profiles", "debug", "--server", e.Addrs(), "--to", anonymous, "--cpu-profile", "0")
+	cmdtest.Expect(t, 0, "server-2/log and profiles", "debug", "--server", e.Addrs(), "--auth", "digest:eve:x", "--to", anonymous, "--cpu-profile", "0")
 	if files := readBundle(t, anonymous); files["server-2/metrics.txt"] == nil || files["server-2/recent.log"] != nil || files["server-2/heap.pprof"] != nil {
-		t.Errorf("without credentials: errors %s; want metrics, but no log and no profile", files["errors.txt"])
+		t.Errorf("as an unknown user: errors %s; want metrics, but no log and no profile", files["errors.txt"])
 	}
 
 	to := filepath.Join(dir, "bundle.tar.gz")

@@ -54,7 +54,7 @@ func TestTop_AggregatesAllServersAndListedSessionCanBeClosed(t *testing.T) {
 		}
 	}
 	wait.Until(t, "top lists the large znodes, and hides the path that an ACL protects", func() bool {
-		_, out, _ := cmdtest.Run(t, "top", "--server", e.Servers[0].Addr)
+		_, out, _ := cmdtest.Run(t, "top", "--server", e.Servers[0].Addr, "--auth", "digest:eve:x")
 		return strings.Count(out, "85 %") == 2 && strings.Contains(out, "/large") && !strings.Contains(out, "/secret")
 	})
 	_, port, _ := strings.Cut(ports[2], "=")

@@ -94,7 +94,7 @@ func TestTrace_GoesOnWhenTheSelectedLeaderIsKilled(t *testing.T) {
 func TestTrace_OnOneServer(t *testing.T) {
 	t.Parallel()
 	port := cmdtest.AdminPort(t)
-	s := cmdtest.Foreground(t, port, "admin.enableServer=true", cmdtest.SuperDigest, "audit.enable=true")
+	s := cmdtest.Foreground(t, port, "admin.enableServer=true", cmdtest.SuperDigest, "audit.enable=true", cmdtest.RootACLDecides)
 	cfg, c := cmdtest.ConfigOf(s), cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
 
 	t.Run("names stay text, and the chroot applies", func(t *testing.T) {
@@ -161,10 +161,10 @@ func TestTrace_OnOneServer(t *testing.T) {
 		}
 	})
 	t.Run("rights and audit", func(t *testing.T) {
-		anonymous := startTrace(t, "-s", s.Addr)
+		anonymous := startTrace(t, "-s", s.Addr, "--auth", "digest:eve:x") // without credentials, it would be the server's user
 		cmdtest.Expect(t, 0, "", "cli", "-s", s.Addr, "create", "/private", "x", "ip:192.0.2.1:r")
 		anonymous.await("cannot trace any server: Not authorized")
-		cmdtest.Expect(t, 1, "Not authorized", "trace", "-s", s.Addr)
+		cmdtest.Expect(t, 1, "Not authorized", "trace", "-s", s.Addr, "--auth", "digest:eve:x")
 		cmdtest.Expect(t, 0, "", "trace", "-s", s.Addr, "--auth", "digest:super:test", "--for", "1ms")
 		want := regexp.MustCompile(`(?s)operation=trace\s+result=failure.*super[^\n]*operation=trace\s+result=success`)
 		wait.Until(t, "both attempts are audited", func() bool {

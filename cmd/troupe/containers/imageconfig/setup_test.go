@@ -198,6 +198,7 @@ func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 	login := []string{"ZOO_ENABLE_AUTH", "yes", "ZOO_SERVER_USERS", "a", "ZOO_SERVER_PASSWORDS", "b"}
 	for named, env := range map[string][]string{
 		"ALLOW_ANONYMOUS_LOGIN":   {"ALLOW_ANONYMOUS_LOGIN", "no"},
+		"mean ZOO_ENABLE_AUTH?":   {"ZOO_ENABLE_AUHT", "yes"},
 		"ZOO_FIPS_MODE":           append([]string{"ZOO_FIPS_MODE", "yes"}, login...),
 		"ZOO_SERVER_PASSWORDS":    {"ZOO_ENABLE_AUTH", "yes", "ZOO_SERVER_USERS", "a,b", "ZOO_SERVER_PASSWORDS", "b"},
 		"ZOO_QUORUM_LEARNER_USER": {"ZOO_ENABLE_QUORUM_AUTH", "yes", "ZOO_QUORUM_SERVER_USERS", "a", "ZOO_QUORUM_SERVER_PASSWORDS", "b"},
