@@ -13,7 +13,7 @@ const (
 
 // actionNames are the names of znodes that never exist. An exists request for one of them declares that the session's next
 // writes are that action on the parent, and a Troupe server then records the action in its event history. Other
-// servers and earlier releases just answer NoNode.
+// servers just answer NoNode.
 var actionNames = [...]string{ActionRestore: "/.troupe-action-restore", ActionImport: "/.troupe-action-import"}
 
 // Declare returns the request that declares the action on the subtree at a path.

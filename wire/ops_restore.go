@@ -1,7 +1,7 @@
 package wire
 
 // Operations that Troupe adds for the export and restore of subtrees. The writes are only allowed in a multi, from
-// cluster version ClusterVersionSubtreeRestore on. Earlier releases and Apache ZooKeeper answer such a multi with
+// cluster version ClusterVersionSubtreeRestore on. Apache ZooKeeper answers such a multi with
 // MarshallingError.
 const (
 	OpRaiseVersions OpCode = 400

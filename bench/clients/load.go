@@ -37,9 +37,6 @@ type Options struct {
 	ThinkTime time.Duration
 	// LeaveSilentServers makes writers leave a server that is silent for a few seconds, such as a paused or partitioned one.
 	LeaveSilentServers bool
-	// RejectableACL, if not nil, is an ACL that some of the creates use, and that servers may reject as invalid. It
-	// requires MaxInFlight to be 1.
-	RejectableACL []wire.ACL
 }
 
 // Load is a set of running writers. Each has one session with an ephemeral znode, creates, sets and deletes znodes

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -123,11 +122,7 @@ func (w *Writer) next() wire.Request {
 		}
 		return &wire.SetData{Path: *pair + "b", Data: data}
 	}
-	req := create(w.Root+"/s-", data, wire.ModePersistentSequential)
-	if n%10 == 9 && w.o.RejectableACL != nil {
-		req.ACL = w.o.RejectableACL
-	}
-	return req
+	return create(w.Root+"/s-", data, wire.ModePersistentSequential)
 }
 
 func (w *Writer) ended(e LoggedRequest) {
@@ -138,13 +133,7 @@ func (w *Writer) ended(e LoggedRequest) {
 			w.lastPairPrefix.Store(new(path[:len(path)-1]))
 		}
 		w.acknowledged.Add(1)
-	case e.Answered && !(w.UsesRejectableACL(e) && e.Code == wire.InvalidACL):
+	case e.Answered:
 		w.fail(fmt.Errorf("%v: %w", &e, e.Err()))
 	}
-}
-
-// UsesRejectableACL reports whether an entry is a create with the ACL that servers may reject.
-func (w *Writer) UsesRejectableACL(e LoggedRequest) bool {
-	c, ok := e.Request.(*wire.Create)
-	return ok && slices.Equal(c.ACL, w.o.RejectableACL)
 }

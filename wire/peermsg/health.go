@@ -3,7 +3,7 @@ package peermsg
 import "troupe/wire"
 
 // Health is a server's response to a peer that has damaged files and needs to know whether a quorum can do without its
-// data. It is sent in a NodeInfo. Releases up to commit a337e7b8 do not send it.
+// data. It is sent in a NodeInfo.
 type Health struct {
 	Server           wire.ServerID `json:"server"`
 	ClusterID        string        `json:"ensemble,omitempty"` // the cluster id

@@ -20,7 +20,7 @@ const (
 	LeaveDiverged                     // the servers' logs or trees differ
 )
 
-// leaveTokens are how a Leave encodes its cause. Releases up to 9f810997 have no field for it and compare the text, so
+// leaveTokens are how a Leave encodes its cause. The receiver compares the text, so
 // these are constants of the protocol and never reworded. A token may be followed by more text. The first match counts.
 var leaveTokens = []struct {
 	token string

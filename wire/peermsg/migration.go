@@ -22,7 +22,7 @@ type Migration struct {
 	// InPlace is set by a server that 'troupe takeover --prepare' has configured.
 	InPlace InPlaceProgress `json:"InPlace,omitzero"`
 
-	// The next two concern an offline migration. Releases up to 0.10.0 do not send them.
+	// The next two concern an offline migration.
 
 	// IsEmptied says that the server is starting without data, beside ZooKeeper files that it has once imported.
 	IsEmptied bool `json:"Emptied,omitempty"`

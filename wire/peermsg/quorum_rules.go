@@ -14,23 +14,22 @@ func (m *QuorumRules) code(c *coder) {
 	codeList(c, &m.Rules, 1, c.text)
 }
 
-// ConfigFile is what a Hello says about the server's configuration file. It is zero for a self-managed server, and for
-// release 0.7.0 and earlier. Those neither send nor read QuorumRules.
+// ConfigFile is what a Hello says about the server's configuration file. It is zero for a self-managed server, which
+// neither sends nor reads QuorumRules.
 type ConfigFile struct {
 	Lines string // the membership in the file, in the format of /zookeeper/config
 	// HasStoredRules reports that the server counts votes by the rules that it got from a leader, not by Lines.
 	HasStoredRules bool
-	// WasInEffect reports that the stored rule has been that of Lines at some time since their last edit. Release 0.8.0
-	// forgets that at a restart.
+	// WasInEffect reports that the stored rule has been that of Lines at some time since their last edit.
 	WasInEffect bool
 }
 
 // EditOfKey is the key of a setting in the Hello of a server whose file has been edited. The value identifies the
-// membership that was in effect before the edit. Release 0.8.0 and earlier neither send nor read it.
+// membership that was in effect before the edit.
 const EditOfKey = "editOf"
 
 // ChangedIDsKey is the key of a setting in the Hello of a server that finds machines renumbered. The value describes that
-// for operators. Release 0.8.0 and earlier neither send nor read it.
+// for operators.
 const ChangedIDsKey = "changedIds"
 
 // ListedRule is the quorum rule that a peer's configuration file asks for, according to its Hello.

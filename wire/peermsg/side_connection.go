@@ -3,7 +3,7 @@ package peermsg
 import "troupe/wire"
 
 // SideConnection asks, or in a response agrees, to use a discovery connection beside a link. Package link describes the
-// exchanges. Releases up to 0.6.0 ignore it.
+// exchanges.
 type SideConnection struct {
 	Purpose SidePurpose `json:"Purpose"`
 	// Server and Nonce name the link: the caller's id, and the nonce of its Hello.

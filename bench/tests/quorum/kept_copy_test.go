@@ -173,29 +173,6 @@ func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
 	}
 }
 
-// Release 0.12.0 leaves the commit point out of a copy, and does not say where its log is.
-func TestLostWrites_CopyOfAnEarlierReleaseIsRestored(t *testing.T) {
-	servertest.SkipUnlessLong(t)
-	t.Parallel()
-	servertest.ExpectAlarms(t, append(alarms.OfReplacedLog, "writes_lost")...)
-	released := servertest.ReleasedBinary(t, "37ed9516")
-	e := plan(t, mesh.Spec{AdjustSpec: func(server int, spec *servers.ServerSpec) {
-		spec.Config = slices.Concat(spec.Config, []string{"snapCount=8", "dataLogDir=" + filepath.Join(spec.Dir, "data", "wal")})
-		if server == 0 {
-			spec.Binary = released
-		}
-	}})
-	lost := e.loseWrites("wal")
-	e.up(0)
-	last := e.awaitMatch(1, `had writes up to zxid (\w+)`)[1]
-	kept := e.movedDataDirs(0)[0]
-	e.run(fmt.Sprintf("troupe restore %s/zoo.cfg --from %s --zxid %s --path /app --as /app-lost --apply", e.Dir(0), kept, last))
-	e.wantValues("/app-lost", lost.values)
-	if out, _ := e.troupe("compare", kept, e.Addr(1), "--most", "0"); !strings.Contains(out, `"/app/19": data:`) {
-		t.Errorf("compare does not find a lost value: %s", out)
-	}
-}
-
 func warnsOfCopy(h health.Report) bool {
 	return slices.ContainsFunc(h.Problems, func(w string) bool { return strings.Contains(w, "may have data that the ensemble lacks") })
 }

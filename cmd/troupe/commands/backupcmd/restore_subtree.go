@@ -20,7 +20,6 @@ import (
 	"troupe/cmd/troupe/data/history"
 	"troupe/cmd/troupe/data/subtree"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // subtreeRestore holds the flags of 'troupe restore --path', which restores one subtree into a running ensemble.
@@ -85,7 +84,7 @@ func (r *subtreeRestore) adminOptions() (o backup.Options) {
 	if len(r.target.ID.Auth) > 0 {
 		o.Auth = r.target.ID.Auth[0]
 	}
-	o.UseIdentity(r.target.Config, r.target.ID, true)
+	o.UseIdentity(r.target.Config, r.target.ID)
 	return o
 }
 
@@ -105,8 +104,8 @@ func (r *subtreeRestore) connect(cmd *cobra.Command) (*subtree.Conn, error) {
 	case cfg != nil && !cfg.Admin.Restore && r.apply:
 		err = output.Errorf(output.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
 	case !supported:
-		err = output.Errorf(output.PreconditionFailed, "nothing was restored: a subtree restore needs cluster version %d. Upgrade all servers and "+
-			"run 'troupe ensemble finalize'; during a migration from Apache ZooKeeper, finish 'troupe takeover' first", schema.ClusterVersionSubtreeRestore)
+		err = output.Errorf(output.PreconditionFailed,
+			"nothing was restored: the server cannot set versions. During a migration from Apache ZooKeeper, finish 'troupe takeover' first")
 	default:
 		return conn, nil
 	}

@@ -74,7 +74,7 @@ func newImport() *cobra.Command {
 				slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
 				fmt.Fprintln(errs,
 					"warning: this server cannot set sequence counters or versions, so sequential names may repeat. "+
-						"Setting them needs Troupe at cluster version 7")
+						"Setting them needs Troupe")
 			}
 			if dryRun {
 				fmt.Fprintf(out, "Dry run: nothing was changed. This plan is as of zxid %v.\n", plan.Zxid)

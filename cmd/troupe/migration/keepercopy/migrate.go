@@ -17,7 +17,6 @@ import (
 	"troupe/cmd/troupe/cmdutil/progress"
 	"troupe/cmd/troupe/data/subtree"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // Options are the options of a migration.
@@ -202,8 +201,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 	}
 	if !plan.PreservesVersions {
 		return nil, output.Errorf(output.PreconditionFailed,
-			"the target ensemble needs cluster version %d to preserve the counters of sequential znodes: finish its upgrade first. "+
-				"See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
+			"the target cannot set the counters of sequential znodes: it is not a Troupe ensemble, or is still taking over from Apache ZooKeeper")
 	}
 	return plan, nil
 }
