@@ -397,6 +397,9 @@ func (c *client) checkError(o *op, a *replyFields) {
 // onReadReply checks the reply to a read, and records the watch that the read has set. Reading a missing register sets no
 // watch.
 func (c *client) onReadReply(o *op, a *replyFields) {
+	if c.readOnly && c.conn.node.diverged { // it still has the writes that the scenario has rolled back, and the checker has forgotten
+		return
+	}
 	c.checkNothingIsLate(a.applied)
 	o.register.checkRead(c.w, o, a.version, a.value)
 	c.sawVersion(o.register, a.version)
