@@ -120,7 +120,6 @@ type disk struct {
 	logIntact         bool
 	integrityStored   bool                  // until it is, logIntact says whether the log has records
 	quorumRules       []string              // the persisted rules (voters, groups and weights) by which quorums are counted
-	overrideAllowed   bool                  // see membership.AllowsOverride
 	lastMembers       membership.Membership // the members when the server last served
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server

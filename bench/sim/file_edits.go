@@ -11,12 +11,12 @@ import (
 
 // followsRunbook reports whether an operator's steps are the only faults of the scenario, and end the run.
 func (s Scenario) followsRunbook() bool {
-	return slices.Contains([]Scenario{ResizeRunbook, CopiedDisks, ForgottenTrust, RemovedServersRun, StandaloneGrows}, s)
+	return slices.Contains([]Scenario{ResizeRunbook, CopiedDisks, ForgottenTrust, RemovedServersRun, StandaloneGrows, HalvesEditApart}, s)
 }
 
 // configureEdit sets up five machines, whose links follow the servers' views.
 func (w *world) configureEdit(voters, spares *int) {
-	*voters = map[Scenario]int{CopiedDisks: 5, ForgottenTrust: 3, RemovedServersRun: 3, StandaloneGrows: 1}[w.o.Scenario]
+	*voters = map[Scenario]int{CopiedDisks: 5, ForgottenTrust: 3, RemovedServersRun: 3, StandaloneGrows: 1, HalvesEditApart: 4}[w.o.Scenario]
 	*spares = 5 - *voters
 	w.params.crashOdds = 0
 	w.params.lastCounter = 0
@@ -70,7 +70,7 @@ func (w *world) wantServing(count int) []func() {
 	return []func(){func() {}, func() {
 		for i, n := range w.nodes {
 			if n.serving && i >= count {
-				w.fail(MembershipSafety, "%v still gets the data, although no member lists it", n)
+				w.fail(MembershipSafety, "%v serves, although it has no quorum or no member lists it", n)
 			} else if !n.serving && i < count {
 				w.fail(Liveness, "%v does not serve: %s", n, w.describe())
 			}
@@ -110,15 +110,32 @@ func (w *world) forgetTrust() {
 	for _, n := range w.nodes {
 		if n.serving || n.uninstalled {
 			n.trustsEmptyServers = !w.oneIn(4)
-			if w.oneIn(2) { // a container reads its template only at its next start, so the key then counts as new
-				n.recordTrust()
-			}
 		}
 	}
 }
 
 func (w *world) planForgottenTrust() {
 	w.followSteps(slices.Concat([]func(){w.forgetTrust}, w.startsWith(5, w.nodes[3:]), w.startsWith(5, w.nodes[:3]), w.wantServing(5))...)
+}
+
+// planHalvesEditApart partitions four voters into two pairs, each of which then removes a voter of the other from its files.
+// Neither pair may serve, with or without trustEmptyServers.
+func (w *world) planHalvesEditApart() {
+	const waits = 3
+	partitionAndEdit := func() {
+		for _, a := range w.nodes[:2] {
+			for _, b := range w.nodes[2:4] {
+				w.pairOf(a, b).block(0, (2*waits+1)*runbookPause)
+				w.pairOf(a, b).block(1, (2*waits+1)*runbookPause)
+			}
+		}
+		for i, n := range w.nodes[:4] {
+			w.next = quorum.Config{Voters: []wire.ServerID{0, 1, 2, 3}[i/2 : i/2+3]}
+			n.trustsEmptyServers = w.o.Seed%2 == 1
+			w.replaceFile(n)
+		}
+	}
+	w.followSteps(slices.Concat([]func(){partitionAndEdit}, slices.Repeat(w.wantServing(0), waits), w.startsWith(4, w.nodes[:4]), w.wantServing(4))...)
 }
 
 // planRemovedServersRun grows three servers to five, which serve before any restart, and removes some again.

@@ -42,7 +42,6 @@ func (n *node) startServing() {
 			n.trustsEmptyServers = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
-		n.recordTrust()
 		n.trackPendingLeave()
 		n.freezes.Take(n.clock())
 		for _, c := range n.conns {

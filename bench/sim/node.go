@@ -66,7 +66,6 @@ type node struct {
 	discoveredEpoch      wire.Epoch // for the checker: the epoch with which this server last ended discovery as leader
 	wasAbsent            bool       // for the checker: an election has gone on without this server, and stored a warning
 	trustsEmptyServers   bool       // the server was started with trustEmptyServers
-	mayOverrideRules     bool       // see the method of membership.Start
 
 	roleID         int // incremented with each role; events for an earlier role are dropped
 	roleBeganAt    time.Duration

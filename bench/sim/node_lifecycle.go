@@ -167,7 +167,7 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 		n.tracef("leads")
 		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure() || n.disk.recovery != nil && !n.standalone,
 			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone,
-			ClusterID:         n.ensembleName(), TenureID: n.w.rnd.Uint64(), OverridesRules: n.machine.OverridesRules(),
+			ClusterID:         n.ensembleName(), TenureID: n.w.rnd.Uint64(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
 		n.joinAttempt, n.sessions = 0, sessions.NewLeader(n.id, n.leader)

@@ -32,6 +32,10 @@ func TestSim_ZooKeepersRuleElectsTwoLeaders(t *testing.T) {
 
 func TestSim_CopiedDisksDialNoOriginal(t *testing.T) { runScenario(t, CopiedDisks, 8) }
 
+func TestSim_NeitherHalfOfFourVotersServesAfterAnEdit(t *testing.T) {
+	runScenario(t, HalvesEditApart, 8)
+}
+
 func TestSim_ForgottenTrustLeavesAnEditSafe(t *testing.T) { runScenario(t, ForgottenTrust, 30) }
 
 func TestSim_RemovedServersLoseTheirLinks(t *testing.T) { runScenario(t, RemovedServersRun, 20) }

@@ -65,6 +65,7 @@ const (
 	Interruptions                       // short faults, one after another, which clients must not notice
 	Silences                            // some or all servers exchange no packets for a while
 	ExhaustedCounters                   // sequence counters reach their end
+	HalvesEditApart                     // both halves of a partitioned ensemble of four edit their files
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -136,7 +137,7 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters = w.runbook().voters
 		*observers = w.runbook().machines - *voters
 		w.params.crashOdds = 0
-	case CopiedDisks, ForgottenTrust, RemovedServersRun, StandaloneGrows:
+	case CopiedDisks, ForgottenTrust, RemovedServersRun, StandaloneGrows, HalvesEditApart:
 		w.configureEdit(voters, observers)
 	case OneVoter, OneVoterPaused:
 		*voters, *observers = 1, 1
@@ -275,6 +276,8 @@ func (s Scenario) planAccident(w *world) {
 		w.planRunbook()
 	case CopiedDisks:
 		w.planCopiedDisks()
+	case HalvesEditApart:
+		w.planHalvesEditApart()
 	case ForgottenTrust:
 		w.planForgottenTrust()
 	case RemovedServersRun:

@@ -25,7 +25,6 @@ func (n *node) options() lifecycle.Options {
 	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.readOnlyAfter, InitTimeout: initTimeout, Reconfig: n.canReconfigure(),
 		SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage,
 		DeposedLeaderTimeout: lifecycle.DeposedLeaderTimeout(n.w.params.peerTimeout)}
-	o.MayOverrideRules = n.mayOverrideRules
 	o.WasEmptied = n.disk.emptied
 	o.AwaitsRecovery = n.disk.awaitsRecovery
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {

@@ -24,10 +24,7 @@ func (n *node) loadView() {
 		return
 	}
 	start := membership.Start{Facts: membership.Facts{Self: n.id, SelfManaged: n.selfManaged, File: n.fileLines()},
-		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers,
-		TrustEmptyServers: n.trustsEmptyServers, OverrideAllowed: n.disk.overrideAllowed}
-	n.mayOverrideRules = start.MayOverrideRules()
-	n.recordTrust()
+		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers}
 	var err error
 	if n.view, err = start.View(); err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
@@ -49,11 +46,6 @@ func (n *node) storeMembers() {
 	if n.serving && n.view.IsComplete() {
 		n.disk.lastMembers = n.view.Membership
 	}
-}
-
-// recordTrust stores whether trustEmptyServers may override the stored rules.
-func (n *node) recordTrust() {
-	n.disk.overrideAllowed = membership.AllowsOverride(n.disk.overrideAllowed, n.trustsEmptyServers, n.serving)
 }
 
 // peerFiles returns the files of the linked peers.

@@ -16,7 +16,6 @@ type MemberState struct {
 	Config, InitialCluster           string
 	EnsembleExists, Leaving, HasLeft bool
 	AbsentVoters                     string
-	OverrideAllowed                  bool
 	FileLines                        string
 	FormerSize                       int
 }

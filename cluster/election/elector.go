@@ -152,7 +152,7 @@ func New(self wire.ServerID, c quorum.Config) *Elector {
 
 func (e *Elector) configure(c quorum.Config) {
 	e.config = c
-	e.quorum = c.ElectionQuorum()
+	e.quorum = c.Quorum()
 	e.isVoter = c.IsVoter(e.self)
 	e.ownNotification.Voter = e.isVoter
 }

@@ -75,7 +75,7 @@ func TestElector_NeedsAQuorumOfTheVotersInEffect(t *testing.T) {
 		want   wire.ServerID
 	}{
 		"two of four":                         {four, notifications{1: supporter}, wire.Nobody},
-		"two of four, whose file lists three": {edited(four, three), notifications{1: supporter}, 2},
+		"two of four, whose file lists three": {edited(four, three), notifications{1: supporter}, wire.Nobody},
 		"two of three, whose file lists five": {edited(three, fiveVoters), notifications{1: supporter}, 2},
 		"a voter has already finished":        {three, notifications{1: inState(peermsg.Following, 2, own)}, 2},
 		"the candidate does not agree":        {three, notifications{1: looking(3, own), 3: looking(wire.Nobody, own)}, wire.Nobody},

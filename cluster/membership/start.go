@@ -5,12 +5,10 @@ import "slices"
 // Start is what a starting server has read from its file and its disk.
 type Start struct {
 	Facts
-	Rules             []string     // the stored quorum rules
-	Last              Membership   // the members when the server last served
-	Pending           []Membership // the memberships before and after each logged change that may not be committed
-	LastFile          Membership   // the file when the server last served without a Hold
-	TrustEmptyServers bool
-	OverrideAllowed   bool // the stored result of AllowsOverride
+	Rules    []string     // the stored quorum rules
+	Last     Membership   // the members when the server last served
+	Pending  []Membership // the memberships before and after each logged change that may not be committed
+	LastFile Membership   // the file when the server last served without a Hold
 }
 
 // View returns the view with which the server starts.
@@ -32,21 +30,6 @@ func (s Start) View() (View, error) {
 	}
 	return NewView(s.Facts, rules, nil, previous), nil
 }
-
-// AllowsOverride returns whether trustEmptyServers may override the stored rules at the next start. Only a key that was
-// set for the present outage may. So a server allows it while it runs without the key, and no longer once it has had a
-// quorum with the key in its file. Data of an earlier release do not allow it, since their key may have been forgotten.
-//
-// Package node also requires that the stored voters are unreachable. That alone would not do: a partition looks the same.
-func AllowsOverride(allowed, keyIsSet, hasQuorum bool) bool {
-	if !keyIsSet {
-		return true
-	}
-	return allowed && !hasQuorum
-}
-
-// MayOverrideRules reports whether the file's rule may replace the stored ones, if their quorum cannot be reached.
-func (s Start) MayOverrideRules() bool { return s.TrustEmptyServers && s.OverrideAllowed }
 
 // rulesThatCount returns the stored rules, or none if they have been superseded.
 func (s Start) rulesThatCount() []string {

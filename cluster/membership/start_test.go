@@ -58,30 +58,6 @@ func TestStart_DialsFormerPeersOnlyIfTheFileNamesOne(t *testing.T) {
 	}
 }
 
-func TestStart_TrustOverridesTheVotersOnlyIfSetForThisOutage(t *testing.T) {
-	type run struct{ key, quorum bool }
-	for name, c := range map[string]struct {
-		before []run
-		want   bool
-	}{
-		"set during the outage":        {[]run{{false, true}}, true},
-		"the forced start has crashed": {[]run{{false, true}, {true, false}}, true},
-		"forgotten":                    {[]run{{false, true}, {true, true}, {true, false}}, false},
-		"forgotten before the upgrade": {nil, false},
-		"removed, and set again":       {[]run{{true, true}, {false, false}}, true},
-	} {
-		s := restart(t, "1=a 2=b 3=c", "1=a")
-		for _, r := range c.before {
-			s.OverrideAllowed = AllowsOverride(s.OverrideAllowed, r.key, r.quorum)
-		}
-		withoutKey := s.MayOverrideRules()
-		s.TrustEmptyServers = true
-		if got := s.MayOverrideRules(); got != c.want || withoutKey {
-			t.Errorf("%s: may override: %t, and %t without the key; want %t, and false", name, got, withoutKey, c.want)
-		}
-	}
-}
-
 func TestStart_DialsBothSidesOfAnUncommittedChange(t *testing.T) {
 	s := restart(t, "1=a 2=b", "1=a 3=c")
 	s.SelfManaged = true
@@ -103,10 +79,8 @@ func TestStart_NeverUndoesACommittedChange(t *testing.T) {
 	}
 }
 
-func TestStart_BeginsWithTheStoredRulesDespiteTrust(t *testing.T) {
+func TestStart_BeginsWithTheStoredRules(t *testing.T) {
 	s := restart(t, "1=a 2=b 3=c", "1=a")
-	s.TrustEmptyServers = true
-	s.OverrideAllowed = true
 	if got := firstView(t, s).Source; got != FromStoredRules {
 		t.Errorf("source %d, want the stored rules", got)
 	}

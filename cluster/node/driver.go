@@ -72,13 +72,12 @@ type (
 	ResetEpochs struct{}
 	// StartElection starts an election; answered by Elected with the same ElectionID.
 	StartElection struct {
-		ElectionID     uint64
-		Disk           zab.DiskState
-		Ineligible     bool // this server must not lead
-		Slow           bool // this server leads only if no other one can
-		HasServed      bool // the server has served clients since its process started
-		WasEmptied     bool // the server must not vote for a bootstrap: see Options.WasEmptied
-		OverridesRules bool // see Electorate
+		ElectionID uint64
+		Disk       zab.DiskState
+		Ineligible bool // this server must not lead
+		Slow       bool // this server leads only if no other one can
+		HasServed  bool // the server has served clients since its process started
+		WasEmptied bool // the server must not vote for a bootstrap: see Options.WasEmptied
 	}
 	// ReloadDiskState gives the elector this server's new log position, after its epochs were reset during an election.
 	ReloadDiskState struct{ Disk zab.DiskState }
@@ -159,7 +158,7 @@ type (
 
 // For returns the elector's event, given the position that the host has loaded from e.Disk.
 func (e StartElection) For(p *zab.Position) election.StartElection {
-	return election.StartElection{LogPosition: p.LogPosition(), Stored: p.Stored(), Config: e.Electorate(p.LatestConfig()),
+	return election.StartElection{LogPosition: p.LogPosition(), Stored: p.Stored(), Config: p.LatestConfig(),
 		Ineligible: e.Ineligible, Slow: e.Slow, UnverifiedImport: p.UnverifiedImport, HasServed: e.HasServed, WasEmptied: e.WasEmptied}
 }
 

@@ -12,6 +12,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
+func votersUpTo(last wire.ServerID) (c quorum.Config) {
+	for id := range last {
+		c.Voters = append(c.Voters, id+1)
+	}
+	return c
+}
+
 var recoveredDisk = zab.DiskState{LogIntact: true, LastZxid: z(1, 5), Imported: true, Recovered: true}
 
 // pendingOf describes the recovered disk of one of three former voters.

@@ -42,15 +42,6 @@ func (c Config) Quorum() Quorum {
 	return Joint{mine, c.Next.Quorum()}
 }
 
-// ElectionQuorum returns the rule by which an election counts votes. If the file relaxes the quorum, the nominee decides
-// whether the smaller one will do.
-func (c Config) ElectionQuorum() Quorum {
-	if c.FileRelaxesQuorum() {
-		return c.Static.File.Quorum()
-	}
-	return c.Quorum()
-}
-
 // IsVoter reports whether a server votes in this, a former or the next configuration.
 func (c Config) IsVoter(id wire.ServerID) bool {
 	return slices.Contains(c.Voters, id) || slices.ContainsFunc(c.otherConfigs(), func(o Config) bool { return o.IsVoter(id) })

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"troupe/actors/actortest/require"
 	"troupe/wire"
 )
 
@@ -73,41 +72,9 @@ func TestShouldChangeTo_WaitsForEnoughFiles(t *testing.T) {
 	}
 }
 
-func TestFileRelaxesQuorum_OnlyByOneOfAnEvenNumber(t *testing.T) {
-	for change, want := range map[[2]string]bool{
-		{"1234", "123"}: true, {"12", "1"}: true, {"123", "12"}: false, {"1234", "12"}: false, {"1234", "125"}: false, {"1234", "1234"}: false,
-	} {
-		c, err := withVoters(change[1]).WithStoredRules(withVoters(change[0]).Rules())
-		if err != nil || c.FileRelaxesQuorum() != want {
-			t.Errorf("%v: got %t, %v; want %t", change, c.FileRelaxesQuorum(), err, want)
-		}
-	}
-}
-
-func TestFileRelaxesQuorum_NeverWithGroupsOrDuringAChange(t *testing.T) {
-	three := withVoters("123").QuorumRuleText()
-	four := withVoters("1234").QuorumRuleText()
-	for name, c := range map[string]struct {
-		file   string
-		stored []string
-	}{
-		"a change":            {three, []string{withVoters("456").QuorumRuleText(), four}},
-		"stored weights":      {three, []string{four + "group.1=1:2:3:4\nweight.4=9\n"}},
-		"weights in the file": {three + "group.1=1:2:3\nweight.1=9\n", []string{four}},
-	} {
-		file, err := ParseRule(c.file)
-		require.NoError(t, err)
-		active, err := file.WithStoredRules(c.stored)
-		require.NoError(t, err)
-		if active.FileRelaxesQuorum() {
-			t.Errorf("%s: the file's quorum applies at once, although it need not intersect a stored one", name)
-		}
-	}
-}
-
 func TestStatic_TellsANewServerFromAMemberAndAnEditedFile(t *testing.T) {
 	file := withVoters("123")
-	if file.HasStoredRules() || file.DiffersFromFile() || file.FileRelaxesQuorum() {
+	if file.HasStoredRules() || file.DiffersFromFile() {
 		t.Error("a dynamic configuration depends on the file")
 	}
 	for name, c := range map[string]struct {

@@ -3,7 +3,6 @@ package zab
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/cluster/quorum"
@@ -128,16 +127,4 @@ func TestLeader_AdmitsAServerWhoseFileSaysNothingAboutItsQuorums(t *testing.T) {
 		m.Listed.Text = listed
 		wantSent[*peermsg.NewEpoch](t, lead(t, 0, p).heard(2, m).out, 2, true)
 	}
-}
-
-func TestLeader_HasAllOfInitLimitAfterItsFileHasLoweredTheQuorum(t *testing.T) {
-	p := history(5, 5)
-	var err error
-	p.Config, err = quorum.Config{Voters: serverIDs("123")}.WithStoredRules([]string{ruleText("1234")})
-	require.NoError(t, err)
-	m := info(2, p)
-	m.Listed = peermsg.ListedRule{Text: ruleText("123"), SharesRules: true}
-	r := lead(t, 0, p).heard(2, m).step(Tick{2 * time.Second})
-	wantSent[*peermsg.NewEpoch](t, r.out, 2, true)
-	wantEffect[RoleEnded](t, r.out, false)
 }

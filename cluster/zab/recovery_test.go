@@ -42,14 +42,14 @@ func TestRecovery_ReplacesOnlyAnOlderDiskBeforeTheLeaderIsEstablished(t *testing
 	}
 }
 
-func TestRelaxQuorum_MinorityCountsByItsFileOnlyIfForced(t *testing.T) {
-	for _, forced := range []bool{false, true} {
+func TestLeader_NeverCountsByAFileThatLacksAQuorumOfTheStoredVoters(t *testing.T) {
+	for _, stored := range []string{"12", "123"} {
 		p := history(5, 5)
 		var err error
-		p.Config, err = quorum.Config{Voters: serverIDs("1")}.WithStoredRules(quorum.Config{Voters: serverIDs("123")}.Rules())
+		p.Config, err = quorum.Config{Voters: serverIDs("1")}.WithStoredRules(quorum.Config{Voters: serverIDs(stored)}.Rules())
 		mustBeValidRules(err)
-		l := NewLeader(Options{Self: 1, InitTimeout: time.Minute, QuorumTimeout: time.Second, SyncTimeout: time.Minute, OverridesRules: forced}, p)
-		wantEffect[SetAcceptedEpoch](t, l.Step(Tick{2 * time.Second}, l.Step(Start{}, nil)), forced)
+		l := NewLeader(Options{Self: 1, InitTimeout: time.Minute, QuorumTimeout: time.Second, SyncTimeout: time.Minute}, p)
+		wantEffect[SetAcceptedEpoch](t, l.Step(Tick{2 * time.Second}, l.Step(Start{}, nil)), false)
 	}
 }
 

@@ -190,7 +190,7 @@ func (r *resizer) begin(step resizeStep, rules []string, out []Effect) []Effect 
 // before NewEpoch, and store both in that order, so AckEpoch is the proof.
 func (r *resizer) lowerQuorum(out []Effect) (bool, []Effect) {
 	if !r.growsFromStandalone() {
-		return r.relaxQuorum(), out
+		return false, out
 	}
 	r.lowersFrom = r.quorum
 	for _, n := range r.learners {
@@ -242,24 +242,6 @@ func (r *resizer) growsFromStandalone() bool {
 func (t *tenure) mayBeClone(m *peermsg.FollowerInfo) bool {
 	kind := originOf(m).Kind
 	return m.ClusterID == "" && kind != origin.Imported && kind != origin.Recovered && m.Listed.SharesRules && m.LastZxid <= t.pos.LastZxid
-}
-
-// relaxQuorum makes the leader count by its file, and reports true, if the file lowers the quorum safely or the operator
-// forces it, and the servers with the same lines are such a quorum.
-func (r *resizer) relaxQuorum() bool {
-	isForced := r.o.OverridesRules && r.config.DiffersFromFile()
-	if !isForced && !r.config.FileRelaxesQuorum() {
-		return false
-	}
-	supporters := map[wire.ServerID]bool{r.o.Self: !r.pos.LostLog}
-	for id, n := range r.learners {
-		supporters[id] = n.info.Listed.Text == r.fileRule && !n.lostLog
-	}
-	if !r.config.Static.File.Quorum().IsQuorum(supporters) {
-		return false
-	}
-	r.countBy([]string{r.fileRule})
-	return true
 }
 
 // blocksReconfig reports whether a dynamic reconfiguration from the given membership must wait, because the static

@@ -3,7 +3,6 @@ package metadata
 import (
 	"encoding/json"
 	"errors"
-	"strings"
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
@@ -23,8 +22,6 @@ type Membership struct {
 	// AbsentVoters has the ids, separated by spaces, of the voters that were unreachable when a static ensemble
 	// bootstrapped, and have not connected since.
 	AbsentVoters string `json:"Absent,omitempty"`
-	// OverrideAllowed lets trustEmptyServers override the stored quorum rules: see membership.AllowsOverride.
-	OverrideAllowed bool `json:"OverrideAllowed,omitempty"`
 	// FileLines has the server.N lines with which a static member has last served: see membership.Start.LastFile.
 	FileLines string `json:"FileLines,omitempty"`
 	// FormerSize is the number of members of the ensemble that this server had left, or was leaving, when it was restored.
@@ -33,12 +30,6 @@ type Membership struct {
 
 // MembershipFile holds a Membership as JSON. Releases up to commit 2588b20 ignore it.
 var MembershipFile = File{Name: "membership", description: "this server's membership"}
-
-// overrideMark follows Config in the file while OverrideAllowed is true, so that a rollback withdraws that permission.
-// Releases up to 0.8.0 do not know the field, and would leave it although they serve with trustEmptyServers. Their parser
-// skips this blank line. But once they serve, they find that Config is not their own text, and rewrite the file without
-// the field.
-const overrideMark = " \n"
 
 // MembershipOf returns the membership that is stored in dataDir, or the zero value.
 func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err error) {
@@ -50,15 +41,11 @@ func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err e
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
 		return m, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s: %v", MembershipFile.Name, err))
 	}
-	m.Config = strings.TrimSuffix(m.Config, overrideMark)
 	return m, nil
 }
 
 // SetMembership durably stores the membership. It creates the data directory if necessary.
 func SetMembership(dataDir string, files durable.FileSystem, m Membership) error {
-	if m.OverrideAllowed && m.Config != "" {
-		m.Config += overrideMark
-	}
 	text, err := json.MarshalIndent(m, "", " ")
 	h := DirOf(dataDir, files)
 	return errors.Join(err, h.files.MakeDir(h.data), MembershipFile.Write(h, string(text)+"\n"))

@@ -61,7 +61,7 @@ func TestRecords_ReadAsZeroIfMissingAndAsWrittenOtherwise(t *testing.T) {
 	var recovered RestoreRecord
 	recovered.SetRecovery(&peermsg.Recovery{Origins: []string{"former"}, Zxid: 9, Pending: true})
 	want := RestoreRecord{Ancestors: []string{"former"}, Predecessors: []string{"former"}, Recovery: &peermsg.Recovery{Origins: []string{"former"}, Zxid: 9}}
-	member := Membership{ServerID: 2, OverrideAllowed: true}
+	member := Membership{ServerID: 2, EnsembleExists: true}
 	baseline := Baseline{ServerID: 2, Lines: "server.2=b:1:2\n"}
 	for name, c := range map[string]struct {
 		write func(dir string) error

@@ -105,16 +105,10 @@ func retryWhileCorrupt(attempt func() error) (err error) {
 	return err
 }
 
-// MayOverrideRules reports whether the next start may replace the stored quorum rules by those of the file.
-func MayOverrideRules(cfg *config.Config) bool {
-	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
-	return err == nil && membership.Start{TrustEmptyServers: cfg.TrustEmpty, OverrideAllowed: stored.OverrideAllowed}.MayOverrideRules()
-}
-
 // CheckSoleVoterData returns an error if the configuration file lists only this server, without making it standalone, while
 // the data is from an ensemble with other voters. Such a server would start but never serve.
 func CheckSoleVoterData(cfg *config.Config) error {
-	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || MayOverrideRules(cfg) {
+	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() {
 		return nil
 	}
 	rules, err := metadata.QuorumRules(cfg.DataDir, nil)

@@ -66,21 +66,17 @@ func TestCheckSoleVoterData_RefusesAFileThatLeavesOutTheStoredVoters(t *testing.
 			d.Configure(append(lines, d.Lines(1), "standaloneEnabled=false", "reconfigEnabled=true")...)
 		}
 	}
-	ranWithoutTrust := func(d *datatest.Disk) {
-		d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{OverrideAllowed: true}))
-	}
 	for name, c := range map[string]struct {
 		history steps
 		want    string
 	}{
-		"a new server":           {history: steps{alone()}},
-		"a sole voter":           {history: steps{memberOf(1), alone()}},
-		"a member":               {history: steps{memberOf(1, 2, 3), alone()}, want: "with the voters 1 2 3"},
-		"it lists another":       {history: steps{memberOf(1, 2, 3), listing(1, 2)}},
-		"it is standalone":       {history: steps{memberOf(1, 2, 3)}},
-		"it is self-managed":     {history: steps{memberOf(1, 2, 3), selfManaged}},
-		"the operator forces it": {history: steps{memberOf(1, 2, 3), ranWithoutTrust, alone("trustEmptyServers=true")}},
-		"a forgotten setting":    {history: steps{memberOf(1, 2, 3), alone("trustEmptyServers=true")}, want: "with the voters 1 2 3"},
+		"a new server":       {history: steps{alone()}},
+		"a sole voter":       {history: steps{memberOf(1), alone()}},
+		"a member":           {history: steps{memberOf(1, 2, 3), alone()}, want: "with the voters 1 2 3"},
+		"it lists another":   {history: steps{memberOf(1, 2, 3), listing(1, 2)}},
+		"it is standalone":   {history: steps{memberOf(1, 2, 3)}},
+		"it is self-managed": {history: steps{memberOf(1, 2, 3), selfManaged}},
+		"trustEmptyServers":  {history: steps{memberOf(1, 2, 3), alone("trustEmptyServers=true")}, want: "with the voters 1 2 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

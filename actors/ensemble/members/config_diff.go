@@ -10,9 +10,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/membership"
-	"troupe/cluster/quorum"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 )
@@ -110,7 +108,7 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 // CheckEditedVoters returns a warning if the file leaves out so many of the voters in effect that the rest cannot agree
 // to the change. Otherwise it returns "".
 func CheckEditedVoters(cfg *config.Config) string {
-	if !cfg.Ensemble() || cfg.Gather.Enabled() || logreplay.MayOverrideRules(cfg) {
+	if !cfg.Ensemble() || cfg.Gather.Enabled() {
 		return ""
 	}
 	rules, _ := metadata.QuorumRules(cfg.DataDir, nil) // the check of the data reports a damaged file
@@ -124,11 +122,10 @@ func CheckEditedVoters(cfg *config.Config) string {
 	for _, s := range cfg.Servers {
 		kept[s.ID] = true
 	}
-	active.Static = &quorum.Static{File: cfg.List().QuorumConfig()}
-	if active.Quorum().IsQuorum(kept) || active.FileRelaxesQuorum() {
+	if active.Quorum().IsQuorum(kept) {
 		return ""
 	}
 	return fmt.Sprintf("the server.N lines keep no quorum of the present %s, so they cannot take effect, and stopping the other servers "+
-		"stops the ensemble: remove fewer than half of the voters in one edit, or stop all servers and run 'troupe ensemble recover' "+
+		"stops the ensemble: use 'troupe ensemble remove' while they run, or stop all servers and run 'troupe ensemble recover' "+
 		"(with --again after an earlier recovery)", active.Describe())
 }

@@ -13,7 +13,7 @@ import (
 const configPollInterval = time.Second
 
 // watchConfig sends configChanged until the actor stops. Operators edit the files of servers that they do not restart, and
-// the next start depends on what a file had meanwhile: see recordTrust and updateBaseline.
+// the next start depends on what a file had meanwhile: see updateBaseline.
 func (a *membersActor) watchConfig() {
 	files := config.NewWatcher(a.o.Config.File)
 	for cfg := cmp.Or(files.Changed(), a.o.Config); ; cfg = files.Changed() {

@@ -85,22 +85,22 @@ func TestCheckEditedVoters_WarnsOfAnEditThatCannotTakeEffect(t *testing.T) {
 	type ids = []wire.ServerID
 	for name, c := range map[string]struct {
 		stored, rules, file ids
-		forced, warns       bool
+		trusts, warns       bool
 	}{
-		"a majority stays":       {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2, 3}},
-		"a minority stays":       {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2}, warns: true},
-		"the operator forces it": {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2}, forced: true},
-		"after a reconfig":       {stored: ids{1, 2, 3, 4, 5}, rules: ids{1, 2, 3}, file: ids{1, 2}},
-		"a standalone file":      {stored: ids{1, 2, 3}, file: ids{1}},
+		"a majority stays":  {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2, 3}},
+		"a minority stays":  {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2}, warns: true},
+		"trustEmptyServers": {stored: ids{1, 2, 3, 4, 5}, file: ids{1, 2}, trusts: true, warns: true},
+		"after a reconfig":  {stored: ids{1, 2, 3, 4, 5}, rules: ids{1, 2, 3}, file: ids{1, 2}},
+		"a standalone file": {stored: ids{1, 2, 3}, file: ids{1}},
 	} {
 		d := datatest.New(t)
 		if c.rules == nil {
 			c.rules = c.stored
 		}
 		d.Join("ours", c.rules...)
-		d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: d.Lines(c.stored...), OverrideAllowed: true}))
+		d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: d.Lines(c.stored...)}))
 		d.Configure(d.Lines(c.file...))
-		d.Config.TrustEmpty = c.forced
+		d.Config.TrustEmpty = c.trusts
 		if got := CheckEditedVoters(d.Config); (got != "") != c.warns {
 			t.Errorf("%s: got %q, want a warning: %t", name, got, c.warns)
 		}
@@ -138,26 +138,6 @@ func TestAbsentVoters_AreStoredUntilEachConnects(t *testing.T) {
 		a.onWarningCleared(&warningCleared{step.connected})
 		if got := storedBy(t, a).AbsentVoters; got != step.want {
 			t.Errorf("after server %d has connected: stored %q, want %q", step.connected, got, step.want)
-		}
-	}
-}
-
-func TestRecordTrust_LetsNoForgottenSettingOverrideTheVoters(t *testing.T) {
-	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
-	file := a.QuorumConfig()
-	rules, err := file.WithStoredRules(file.Rules())
-	require.NoError(t, err)
-	a.ApplyQuorumRules(rules)
-	for _, step := range []struct{ isSet, hasQuorum, allowed bool }{
-		{hasQuorum: true, allowed: true},
-		{isSet: true, allowed: true},
-		{isSet: true, hasQuorum: true},
-		{isSet: true},
-	} {
-		a.trustIsSet.Store(step.isSet)
-		a.recordTrust(step.hasQuorum)
-		if got := storedBy(t, a).OverrideAllowed; got != step.allowed {
-			t.Errorf("%+v: stored %t", step, got)
 		}
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"troupe/cluster/bootstrap"
-	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -41,21 +39,4 @@ func (t *trustSetting) TrustingServers() []wire.ServerID {
 	}
 	slices.Sort(ids)
 	return ids
-}
-
-// recordTrust stores whether trustEmptyServers may override the stored quorum rules at the next start.
-func (a *membersActor) recordTrust(hasQuorum bool) {
-	allowed := membership.AllowsOverride(a.overrideAllowed, a.trustIsSet.Load(), hasQuorum)
-	if allowed && a.active.Load().Source != membership.FromStoredRules { // there is nothing to override
-		return
-	}
-	if allowed == a.overrideAllowed {
-		return
-	}
-	a.overrideAllowed = allowed
-	a.write(func() {
-		if err := a.updateMemberState(func(p *bootstrap.MemberState) { p.OverrideAllowed = allowed }); err != nil {
-			a.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("cannot record in dataDir whether trustEmptyServers is set")
-		}
-	})
 }

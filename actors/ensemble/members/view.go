@@ -68,10 +68,6 @@ func (v *activeView) loadMembership(data *logreplay.Data, last metadata.Membersh
 func (v *activeView) readStart(data *logreplay.Data, last metadata.Membership) (s membership.Start, err error) {
 	cfg := v.o.Config
 	s.Facts = membership.Facts{Self: cfg.MyID, SelfManaged: cfg.Gather.Enabled(), File: cfg.List()}
-	s.TrustEmptyServers = cfg.TrustEmpty
-	// The replica also restarts after a snapshot, and must then keep the rules that came with it.
-	s.OverrideAllowed = last.OverrideAllowed && !v.o.State.KeepsQuorumRules.Load()
-	v.o.State.KeepsQuorumRules.Store(!s.MayOverrideRules())
 	if s.Last, s.LastFile, err = parseLastLines(last); err != nil { // the peers' files supply the addresses instead
 		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}
@@ -104,15 +100,10 @@ func (v *activeView) ApplyMembership(next membership.Membership, version wire.Zx
 
 // ApplyQuorumRules implements peer.Ensemble.
 func (v *activeView) ApplyQuorumRules(c quorum.Config) {
-	if c.HasStoredRules() {
-		v.o.State.KeepsQuorumRules.Store(true)
-	}
 	previous := *v.active.Load()
 	v.setView(membership.NewView(previous.Facts, c, v.peerFiles(), previous))
 	if previous.Source == membership.FromStoredRules { // a new server records its membership only once it serves
 		v.actors.send(&membershipChanged{})
-	} else if c.HasStoredRules() {
-		v.actors.send(&firstRulesStored{})
 	}
 }
 

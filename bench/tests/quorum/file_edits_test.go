@@ -12,7 +12,6 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
-	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -53,32 +52,6 @@ func TestResize_ForgottenTrustDoesNotOverrideTheVoters(t *testing.T) {
 	r.awaitTrustWarnings(0, 5)
 	l.end()
 	l.checkAckedWrites(r.wantEqualTrees(r.listed...))
-}
-
-func TestResize_TrustForcesOneEdit(t *testing.T) {
-	t.Parallel()
-	r := startResizable(t, 3, []int{0, 1, 2}, "standaloneEnabled=false", "reconfigEnabled=true")
-	r.writable(0)
-	r.stop(0, 1, 2)
-	r.listed = []int{0}
-	r.extra = []string{trustEmptyServers}
-	r.up(0)
-	r.writable(0)
-	r.awaitTrustWarnings(0, 1)
-	awaitAllowed := func(want bool) {
-		wait.Within(t, waitTimeout, fmt.Sprint("the next start may override the voters: ", want), func() bool {
-			stored, err := metadata.MembershipOf(filepath.Join(r.Dir(0), "data"), nil)
-			return err == nil && stored.OverrideAllowed == want
-		})
-	}
-	awaitAllowed(false)
-
-	file := filepath.Join(r.Dir(0), "zoo.cfg")
-	text, err := os.ReadFile(file)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), trustEmptyServers, "")), 0o600))
-	r.awaitTrustWarnings(0, 0)
-	awaitAllowed(true)
 }
 
 func TestResize_CopiedDiskDoesNotJoinItsOriginal(t *testing.T) {

@@ -182,13 +182,28 @@ func TestResize_AuthenticatedServersFollowBeforeAMemberListsThem(t *testing.T) {
 	r.awaitVoters(3, 0, 1, 2)
 }
 
-func TestResize_HalfOfFourVotersRemoveADeadOne(t *testing.T) {
+// The other half may be running behind a partition, with another edit.
+func TestResize_HalfOfFourVotersNeedARecovery(t *testing.T) {
 	t.Parallel()
 	r := startResizable(t, 4, []int{0, 1, 2, 3})
-	r.writable(0)
+	r.put(0, mark)
+	r.wantEqualTrees(r.listed...)
 	r.stop(0, 1, 2, 3)
 	r.listed = []int{0, 1, 2}
-	r.up(0, 1)
+	r.extra = []string{trustEmptyServers}
+	r.startWithoutWaiting(0, 1)
+	r.awaitText(0, "'troupe ensemble recover'")
+
+	r.stop(0, 1)
+	r.listed = []int{0, 1}
+	r.extra = nil
+	for _, i := range r.listed {
+		r.startWithoutWaiting(i) // writes the file
+		r.awaitText(i, "'troupe ensemble recover'")
+		r.stop(i)
+		r.expect(i, recoverDisk, 0, "Recovered.")
+	}
+	r.up(r.listed...)
 	r.writable(0)
 }
 
