@@ -24,12 +24,6 @@ var IntendedDifferences = []IntendedDifference{
 		TroupePattern: regexp.MustCompile(`^\w+ connected .* session=none .*\n\w+ closed$`),
 	},
 	{
-		Name:          "A session expires if the ensemble has lost all data",
-		StepPattern:   regexp.MustCompile(`^x connect session=12345 zxid=zxid\+1$`),
-		ApachePattern: regexp.MustCompile(`^x closed$`),
-		TroupePattern: regexp.MustCompile(`^x connected .* session=none .*\nx closed$`),
-	},
-	{
 		Name:          "TTL znodes are enabled by default",
 		StepPattern:   regexp.MustCompile(`^a createTTL /ttl `),
 		ApachePattern: regexp.MustCompile(`^a createTTL -6 @\d+$`),
