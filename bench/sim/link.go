@@ -147,6 +147,9 @@ func (n *node) reportBacklogs() {
 
 func (n *node) resetLink(to wire.ServerID) {
 	if s := n.streams[to]; s != nil {
+		if s.transmitters[1-s.pair.side(n)].estimate.Delay < time.Second {
+			n.tracef("resets its link to %d before that shows a delay", to)
+		}
 		var seen [2]time.Duration
 		seen[1-s.pair.side(n)] = n.w.randUpTo(n.w.params.peerTimeout)
 		s.sever(seen)

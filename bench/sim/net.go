@@ -34,6 +34,8 @@ type stream struct {
 	transmitters  [2]transmitter           // towards each side
 	ends          [2]streamEnd
 	hasHeartbeats bool
+	isDead        bool // its present connection will never deliver again
+	connections   int  // how often it has continued on a new connection
 }
 
 // side returns a server's index in the pair.

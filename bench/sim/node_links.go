@@ -22,6 +22,7 @@ func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	}
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
+	n.track(s)
 	n.disk.absentVoters = slices.DeleteFunc(slices.Clone(n.disk.absentVoters), func(id wire.ServerID) bool { return id == peer })
 	if n.view.Quorum.DiffersFromFile() { // the peer's file may have a missing address
 		n.applyRules(n.view.Quorum)

@@ -142,17 +142,51 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 2, true}, {CloneAtSameAddress, 2, true}}}},
 		"a member meets another ensemble after an interrupted sync": {25730,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RollingRestart, 0, false}, {WipeDisk, 0, true}}}},
-		"two strangers stand beside a serving majority":     {989428176, nil},
-		"a clone's split brain leaves an acknowledged tail": {989427336, nil},
-		"a leftover copy announces another address":         {989427313, nil},
-		"a server is not in its own membership":             {989429791, nil},
-		"restored servers have never had an id":             {989428233, nil},
-		"a voter is rolled back to before its first write":  {989429216, nil},
-		"a standalone log waits for a stopped member":       {989428605, nil},
-		"a restored backup waits for a stopped member":      {989429245, nil},
-		"only a majority of clones has the data":            {77100011, nil},
-		"the side that stays lists only itself":             {77200886, nil},
-		"a former member has an id of another ensemble":     {77200607, nil},
+		"two strangers stand beside a serving majority": {989428176, &OperatorPlan{Static, 5, []OperatorError{
+			{RunStandalone, 2, false}, {ScaleUp, 2, false}, {RunStandalone, 4, false},
+		}}},
+		"a clone's split brain leaves an acknowledged tail": {989427336, &OperatorPlan{Static, 3, []OperatorError{
+			{CloneAtSameAddress, 1, false}, {ListedByOtherEnsemble, 2, true}, {RollingRestart, 1, true},
+		}}},
+		"a leftover copy announces another address": {989427313, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{
+			{CloneAtSameAddress, 2, true}, {CloneFormerSoleVoter, 0, true}, {RestoreAllServers, 1, false},
+			{ScaleUp, 0, false}, {MoveAllServers, 2, false}, {WipeDisk, 1, true},
+			{RestoreOnEmptyDisks, 1, false}, {SetEnsembleSizeToOne, 2, true},
+		}}},
+		"a server is not in its own membership": {989429791, &OperatorPlan{GrownFromOneServer, 5, []OperatorError{
+			{RestoreAnyVolumeSnapshot, 4, true}, {MoveAllServers, 1, false}, {ListOtherEnsemble, 4, false},
+			{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 3, false}, {MoveAllServers, 0, false},
+			{CloneServer, 0, true},
+		}}},
+		"restored servers have never had an id": {989428233, &OperatorPlan{SelfManaged, 3, []OperatorError{
+			{RestoreOnEmptyDisks, 2, false}, {RunStandalone, 2, true}, {RestoreOnEmptyDisks, 1, true},
+			{RestoreAllServers, 1, true}, {RollingRestart, 1, true}, {RestoreOldestVolumeSnapshot, 2, false},
+			{CloneAtSameAddress, 0, false},
+		}}},
+		"a voter is rolled back to before its first write": {989429216, &OperatorPlan{SelfManaged, 3, []OperatorError{
+			{ScaleDown, 0, false}, {CloneServer, 1, true}, {RestoreAnyVolumeSnapshot, 0, false},
+			{RestoreOldestVolumeSnapshot, 2, false}, {CloneAtSameAddress, 0, false}, {SetSelfAsOnlySeed, 2, false},
+		}}},
+		"a standalone log waits for a stopped member": {989428605, &OperatorPlan{Static, 3, []OperatorError{
+			{RunStandalone, 2, false}, {ScaleDownAbrupt, 0, false}, {RunStandalone, 1, false},
+			{MoveServer, 0, false}, {ScaleUp, 1, false},
+		}}},
+		"a restored backup waits for a stopped member": {989429245, &OperatorPlan{Static, 3, []OperatorError{
+			{RunStandalone, 0, false}, {ScaleDownAbrupt, 2, false}, {RestoreOneServer, 1, false},
+		}}},
+		"only a majority of clones has the data": {77100011, &OperatorPlan{Static, 3, []OperatorError{
+			{RestoreAllServers, 0, true}, {CloneMajority, 0, false}, {RestoreOneServer, 1, true},
+			{SetSelfAsOnlySeed, 1, false}, {WipeDisk, 2, false}, {RestoreOldestVolumeSnapshot, 1, false},
+			{WipeDisk, 1, false}, {RestoreOldestVolumeSnapshot, 0, false},
+		}}},
+		"the side that stays lists only itself": {77200886, &OperatorPlan{Static, 3, []OperatorError{
+			{RestoreOneServer, 2, false}, {SetSelfAsOnlySeed, 0, true}, {ReplaceFailedMachines, 1, true},
+			{RestoreOneServer, 1, false}, {MoveAllServers, 2, false}, {RestoreAnyVolumeSnapshot, 2, false},
+		}}},
+		"a former member has an id of another ensemble": {77200607, &OperatorPlan{GrownFromOneServer, 3, []OperatorError{
+			{RestoreAllServers, 0, false}, {ScaleDown, 0, false}, {SetSelfAsOnlySeed, 2, true},
+			{MoveAllServers, 0, true}, {CloneFormerSoleVoter, 0, false}, {RunStandalone, 2, true},
+		}}},
 		"a former sole voter meets its restored ensemble": {24197,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAllServers, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
 		"a clone starts while all servers move": {23439,
@@ -224,7 +258,12 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 		"a third server relates two ensembles of one": {11083,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
-		t.Run(name, func(t *testing.T) { operate(t, new(Result), c.seed, c.plan) })
+		t.Run(name, func(t *testing.T) {
+			var r Result
+			if operate(t, &r, c.seed, c.plan); r.Events > 0 && r.Faults < len(c.plan.OperatorErrors) {
+				t.Errorf("the run has ended after %d of the plan's mistakes", r.Faults)
+			}
+		})
 	}
 }
 

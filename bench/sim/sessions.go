@@ -221,16 +221,15 @@ func (n *node) syncPoint(f zab.SyncPoint) {
 	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
 		n.w.o.PlantedBug.alterResumeReply(n, id, effects[len(effects)-1])
 		n.noteResumed(id, effects)
-		if !isRefusal(effects[len(effects)-1]) {
-			n.w.history.onTimeoutGranted(n, id, timeout)
-		}
+		n.w.history.onResumeAnswered(n, id, timeout, effects[len(effects)-1])
 	}
 	n.performSessionEffects(effects)
 }
 
-// isRefusal reports whether f tells a server that its client's session has ended.
-func isRefusal(f sessions.Effect) bool {
-	send, _ := f.(sessions.Send)
-	reply, ok := send.Message.(*peermsg.OpenSessionReply)
-	return ok && reply.Session == 0
+// onResumeAnswered records the timeout that a client has asked for, unless the answer says that its session has ended.
+func (c *globalHistory) onResumeAnswered(n *node, id wire.SessionID, timeout int32, answer sessions.Effect) {
+	send, _ := answer.(sessions.Send)
+	if reply, ok := send.Message.(*peermsg.OpenSessionReply); !ok || reply.Session != 0 {
+		c.onTimeoutGranted(n, id, timeout)
+	}
 }

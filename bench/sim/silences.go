@@ -8,10 +8,14 @@ import (
 )
 
 // The scenario Silences has the default timeouts, and one silence after another. In each, some servers exchange no packets
-// with the others. A server may be down meanwhile, and the leader may lose its power.
+// with the others. A server may be down meanwhile, and the leader may lose its power. A firewall may forget the
+// connections, with or without a silence.
 //
 // The checks know only who could reach whom. If the servers that reach each other include no quorum without the leader, no
 // election can help. If they do, they must have a leader within failoverLimit.
+
+// resumeLimit is how soon after the network the links deliver again.
+const resumeLimit = time.Second
 
 // outage is one silence.
 type outage struct {
@@ -90,8 +94,7 @@ func (w *world) nextSilence() {
 }
 
 func (w *world) beginSilence(leader, down *node) {
-	// With TCP's backoff, a silence may last twice as long. That is still less than syncLimit.
-	o := &outage{began: w.now, lasts: w.randBetween(time.Second, 4500*time.Millisecond), leader: leader, down: down,
+	o := &outage{began: w.now, lasts: w.randBetween(time.Second, w.params.syncTimeout-time.Second), leader: leader, down: down,
 		group: make(map[*node]int), roles: make(map[*node]int)}
 	kind := w.rnd.IntN(4)
 	for i, n := range w.nodes {
@@ -108,6 +111,10 @@ func (w *world) beginSilence(leader, down *node) {
 		o.lasts = w.params.syncTimeout + 3*time.Second
 		w.after(w.params.syncTimeout+2*w.params.peerTimeout+time.Second/2, func() { w.checkClientsHaveMoved(o) })
 	}
+	onlyForgets := !outlastsSyncLimit && w.params.forgetsConnections && w.oneIn(3)
+	if onlyForgets {
+		o.lasts = time.Millisecond
+	}
 	w.result.Faults++
 	w.tracef("FAULT silence of kind %d for %v", kind, o.lasts)
 	w.summarize("fault: a silence of kind %d for %v", kind, o.lasts.Round(time.Millisecond))
@@ -120,6 +127,8 @@ func (w *world) beginSilence(leader, down *node) {
 	w.outage = o
 	w.healed = max(w.healed, w.now+o.lasts+w.params.syncTimeout)
 	switch {
+	case onlyForgets:
+		w.after(o.lasts, func() { w.endSilence(o, true) })
 	case w.mayElectWithout(o):
 		if limit := w.failoverLimit(); o.lasts > limit {
 			w.after(limit, func() { w.checkFailedOver(o) })
@@ -136,10 +145,7 @@ func (w *world) beginSilence(leader, down *node) {
 func (w *world) loseLeaderDuring(o *outage) {
 	w.after(w.randUpTo(o.lasts), func() { o.leader.crash(true) })
 	o.down = o.leader
-	limit := w.params.syncTimeout
-	if pause := w.params.maxRetransmitPause; pause > 0 {
-		limit = o.lasts + 2*pause // until they hear each other, and until the leader would have been heard
-	}
+	limit := o.lasts + 2*resumeLimit // until they hear each other, and until the leader would have been heard
 	w.after(limit+w.failoverLimit(), func() {
 		w.checkFailedOver(o)
 		w.endSilence(o, false)
@@ -148,6 +154,9 @@ func (w *world) loseLeaderDuring(o *outage) {
 
 func (w *world) endSilence(o *outage, mustKeepLeader bool) {
 	w.outage = nil
+	if mustKeepLeader {
+		w.after(resumeLimit, w.checkLinksDeliver)
+	}
 	w.whenSettled(func(*node) {
 		if mustKeepLeader {
 			w.checkRolesKept(o)
@@ -183,6 +192,14 @@ func (w *world) checkFailedOver(o *outage) {
 	w.result.Failovers++
 	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n != o.leader && n.leader != nil && n.serving }) {
 		w.fail(PromptFailover, "%v after %v has fallen silent, a quorum has not replaced it: %s", w.now-o.began, o.leader, w.describe())
+	}
+}
+
+func (w *world) checkLinksDeliver() {
+	for _, p := range w.pairs {
+		if p.stream != nil && !p.stream.delivers() {
+			w.fail(Liveness, "the link between %v and %v delivers nothing %v after a silence", p.nodes[0], p.nodes[1], resumeLimit)
+		}
 	}
 }
 

@@ -10,11 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Each server observes its links at every heartbeat, and its silence.Monitor decides when they end. The two ends of a
-// stream decide separately, and a stream that was blocked resumes only after TCP's backoff.
-
-// standbyHeartbeats is how many heartbeats two followers save on their link, plus one.
-const standbyHeartbeats = 4
+// As in package link, each end of a stream has a silence.Tracker, which it feeds with the other end's heartbeats, and each server's
+// silence.Monitor decides when its streams end. A stream that was blocked resumes after TCP's backoff, or on a new connection.
 
 // linkWatch is the state of a process that observes its links.
 type linkWatch struct {
@@ -27,20 +24,33 @@ type linkWatch struct {
 
 // streamEnd is what one side knows of a stream.
 type streamEnd struct {
-	silence        time.Duration
+	tracker        silence.Tracker
+	heartbeats     []silence.Heartbeat // on their way to this side
+	received       uint64
 	isSilent       bool
 	backoffs       int  // retransmissions to this side that are not due yet
 	isClosedByPeer bool // this side learns of that once packets reach it
+	isReconnecting bool
 }
 
-func (n *node) startLinkWatch() {
+func (n *node) silenceOptions() silence.Options {
 	p := &n.w.params
 	o := silence.Options{Self: n.id, PeerTimeout: p.peerTimeout}
 	if n.w.o.PlantedBug != CloseLinksWithoutQuorum {
 		o.MaxSilence = p.syncTimeout
 	}
+	return o
+}
+
+func (n *node) startLinkWatch() {
+	o := n.silenceOptions()
 	n.linkWatch = linkWatch{monitor: silence.New(o)}
 	n.clientWait.MaxWait = o.MaxSilence
+}
+
+// track begins to observe a stream that has come up.
+func (n *node) track(s *stream) {
+	s.ends[s.pair.side(n)].tracker = silence.NewTracker(n.silenceOptions(), n.linkClock, true)
 }
 
 // overlookSilence delays the server's observations by d, as an overloaded machine delays the links' timers.
@@ -52,8 +62,14 @@ func (n *node) watchLinks() {
 	if n.hasStuckLinks() || n.w.now < n.overlooksUntil {
 		return
 	}
+	peers := slices.Sorted(maps.Keys(n.streams))
+	for _, id := range peers {
+		if s := n.streams[id]; s != nil {
+			s.takeHeartbeats(s.pair.side(n))
+		}
+	}
 	n.linkClock += heartbeatInterval
-	for _, id := range slices.Sorted(maps.Keys(n.streams)) {
+	for _, id := range peers {
 		if s := n.streams[id]; s != nil {
 			n.observeLink(id, s)
 		}
@@ -68,33 +84,106 @@ func (n *node) watchLinks() {
 func (n *node) observeLink(id wire.ServerID, s *stream) {
 	side := s.pair.side(n)
 	end := &s.ends[side]
-	peer := s.pair.nodes[1-side]
-	if end.isClosedByPeer && s.pair.blocked[side] == 0 {
+	if end.isClosedByPeer && s.pair.blocked[side] == 0 && !s.isDead {
 		n.onLinkDown(id)
 		return
 	}
 	standsBy := n.machine.Status().FollowsAnotherThan(id)
-	skipsHeartbeat := standsBy && !n.monitor.NeedsReplies() && end.silence < standbyHeartbeats*heartbeatInterval
-	if s.delivers() && peer.acceptsConnections() && !skipsHeartbeat {
-		end.silence = 0
-	}
-	end.silence += heartbeatInterval
-	seen := silence.Link{Now: n.linkClock, Silence: end.silence, Timeout: n.w.params.peerTimeout,
-		Reconnects: n.w.params.maxRetransmitPause > 0, PeerIsCutOff: peer.monitor.State().IsCutOff}
-	if standsBy {
-		seen.Timeout += (standbyHeartbeats - 1) * heartbeatInterval
-	}
+	seen := end.tracker.Observe(n.linkClock, standsBy, 2*n.w.params.networkLatency)
 	end.isSilent = seen.IsSilent()
 	if !n.monitor.Observe(id, seen) {
 		s.closeAt(side)
 		n.onLinkDown(id)
+		return
 	}
+	due := end.tracker.OnTick(n.linkClock, standsBy, n.monitor.NeedsReplies())
+	if due.Heartbeat {
+		s.sendHeartbeat(side, due.WantsReply)
+	}
+	if hasDialed := s.ids[side] < s.ids[1-side]; due.Reconnect && hasDialed {
+		n.continueOnNewConnection(s)
+	}
+}
+
+// sendHeartbeat takes no time, to save events. The heartbeats that measure a backlog are separate: see sendHeartbeats.
+func (s *stream) sendHeartbeat(from int, wantsReply bool) {
+	if s.broken {
+		return
+	}
+	n := s.pair.nodes[from]
+	end := &s.ends[from]
+	h := silence.Heartbeat{Received: end.received, SilentMillis: uint64(end.tracker.HeardAgo(n.linkClock).Milliseconds()),
+		WantsReply: wantsReply, IsCutOff: n.monitor.State().IsCutOff}
+	s.ends[1-from].heartbeats = append(s.ends[1-from].heartbeats, h)
+	s.takeHeartbeats(1 - from)
+}
+
+// takeHeartbeats lets one side handle the heartbeats that it can receive now.
+func (s *stream) takeHeartbeats(side int) {
+	n := s.pair.nodes[side]
+	end := &s.ends[side]
+	if len(end.heartbeats) == 0 || s.broken || s.isHeld(side) || !n.handlesLinks() || n.streams[s.ids[1-side]] != s {
+		return
+	}
+	wantsReply := false
+	for _, h := range end.heartbeats {
+		end.received++
+		end.tracker.OnHeartbeat(h)
+		wantsReply = wantsReply || h.WantsReply
+	}
+	end.heartbeats = end.heartbeats[:0]
+	end.tracker.OnHeard(n.linkClock)
+	if wantsReply {
+		s.sendHeartbeat(side, false)
+	}
+}
+
+func (n *node) handlesLinks() bool { return n.acceptsConnections() && !n.hasStuckLinks() }
+
+// continueOnNewConnection makes one attempt, which succeeds if the peer can be reached and still knows the stream.
+func (n *node) continueOnNewConnection(s *stream) {
+	side := s.pair.side(n)
+	end := &s.ends[side]
+	peer := s.pair.nodes[1-side]
+	isReachable := func() bool { return s.pair.blocked == [2]int{} && peer.acceptsConnections() }
+	if end.isReconnecting || !isReachable() {
+		return
+	}
+	end.isReconnecting = true
+	const roundTrips = 3
+	n.after(roundTrips*2*n.w.params.networkLatency, func() {
+		end.isReconnecting = false
+		switch {
+		case !isReachable():
+		case s.broken:
+			end.tracker.OnReplaced(n.linkClock)
+		default:
+			n.tracef("continues its link to %v on a new connection", peer)
+			end.tracker.OnReconnected(n.linkClock)
+			s.replaceConnection()
+		}
+	})
+}
+
+func (s *stream) replaceConnection() {
+	if s.isDead {
+		s.pair.w.result.DeadConnections++
+	}
+	s.isDead = false
+	s.connections++
+	for side := range s.ends {
+		s.ends[side].backoffs = 0
+	}
+	s.releaseHeld(0)
+	s.releaseHeld(1)
 }
 
 // delivers reports whether both directions of a stream work.
 func (s *stream) delivers() bool { return !s.broken && !s.isHeld(0) && !s.isHeld(1) }
 
-func (s *stream) isHeld(side int) bool { return s.pair.blocked[side] > 0 || s.ends[side].backoffs > 0 }
+func (s *stream) isHeld(side int) bool {
+	return s.isDead || s.pair.blocked[side] > 0 || s.ends[side].backoffs > 0
+}
 
 // closeAt breaks a stream at one side.
 func (s *stream) closeAt(side int) {
@@ -108,15 +197,19 @@ func (s *stream) closeAt(side int) {
 	s.pair.reconnect()
 }
 
-// resume delivers the messages that a block of some length has held back, at TCP's next retransmission.
+// resume delivers the messages that a block of some length has held back, at TCP's next retransmission, if that arrives.
 func (s *stream) resume(side int, blockedFor time.Duration) {
 	w := s.pair.w
-	pause := blockedFor
-	if limit := w.params.maxRetransmitPause; limit > 0 {
-		pause = min(pause, limit)
+	if w.params.forgetsConnections {
+		s.isDead = true
+		return
 	}
+	connection := s.connections
 	s.ends[side].backoffs++
-	w.after(w.randUpTo(pause), func() {
+	w.after(w.randUpTo(blockedFor), func() {
+		if s.connections != connection {
+			return
+		}
 		s.ends[side].backoffs--
 		if !s.isHeld(side) {
 			s.releaseHeld(side)
@@ -130,6 +223,7 @@ func (s *stream) releaseHeld(side int) {
 	for _, m := range held {
 		s.deliver(side, m)
 	}
+	s.takeHeartbeats(side)
 }
 
 // reviewSilence does what the peer actor does after each event.

@@ -63,6 +63,7 @@ type Result struct {
 	CutOffs                               int           // times that a server has kept its role without a quorum
 	SilencesOutlasted, Failovers          int           // silences that were checked to cause no election, and to cause one in time
 	RefusedSequentialCreates              int
+	DeadConnections                       int // forgotten connections that links have replaced
 	Resubmissions                         ResubmissionCounts
 }
 
@@ -117,8 +118,8 @@ type params struct {
 
 	peerTimeout                   time.Duration
 	syncTimeout                   time.Duration
-	maxRetransmitPause            time.Duration // the kernels' limit on TCP's backoff; 0 if they have none
-	messageWeight                 int           // how many times its size a message takes of the bandwidth, so that tiny values can congest a link
+	forgetsConnections            bool // a firewall forgets the connections that a fault blocks
+	messageWeight                 int  // how many times its size a message takes of the bandwidth, so that tiny values can congest a link
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
 	commitDelayMinWriters         int           // number of concurrent writers from which the leader delays commits to batch them
@@ -144,10 +145,14 @@ type params struct {
 // runDeadline is the simulated time by which a run must have ended.
 const runDeadline = 90 * time.Second
 
+func newWorld(o Options) *world {
+	return &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(),
+		peerPacker: peermsg.NewPacker(), expiredAt: make(map[wire.SessionID]time.Duration)}
+}
+
 // Run simulates one run. The error says which check has failed.
 func Run(o Options) (r Result, err error) {
-	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(),
-		peerPacker: peermsg.NewPacker(), expiredAt: make(map[wire.SessionID]time.Duration)}
+	w := newWorld(o)
 	defer func() {
 		if p := recover(); p != nil {
 			w.summarize("panic: %v", p)
@@ -288,7 +293,7 @@ func (w *world) build() {
 	voters := pick(w, []int{3, 3, 5})
 	observers := pick(w, []int{0, 0, 0, 1})
 	w.o.Scenario.configure(w, &voters, &observers)
-	w.params.maxRetransmitPause = pick(w, []time.Duration{0, time.Second})
+	w.params.forgetsConnections = w.oneIn(2)
 	w.result.Servers, w.result.Observers = voters+observers, observers
 	for i := range voters {
 		w.voters = append(w.voters, wire.ServerID(i))

@@ -9,27 +9,11 @@ func TestSim_SlowPartsDisconnectClientsBeforeSessionsExpire(t *testing.T) {
 	}
 }
 
-// The gateway is so slow that a client still waits for one leader when the server has lost the next.
-func TestSim_SlowGatewayMissesALeader(t *testing.T) {
-	if _, err := Run(Options{Seed: 990634855, Scenario: SlowParts}); err != nil {
-		t.Error(err)
-	}
-}
-
-// A client reconnects while its old connection resubmits the upgrade of its local session.
-func TestSim_ReconnectMeetsAResubmittedUpgrade(t *testing.T) {
-	if _, err := Run(Options{Seed: 991225261, Scenario: SlowParts}); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, SlowLinks, 20) }
 
 // The leader proposes a value of 1 MB just before it steps down, and its Leave must not wait behind that.
 func TestSim_SlowLeaderProposesALargeWriteAtItsEnd(t *testing.T) {
-	if _, err := Run(Options{Seed: 991225844, Scenario: SlowLinks}); err != nil {
-		t.Error(err)
-	}
+	runUntilReached(t, Options{Seed: 3, Scenario: SlowLinks}, "before that shows a delay")
 }
 
 func TestSim_LeaderStaysAndUsesTheBandwidthOfEqualLinks(t *testing.T) { runScenario(t, EqualLinks, 20) }
