@@ -21,6 +21,7 @@ type globalHistory struct {
 	primaries           []primary
 	broadcast           map[uint64]broadcastOrigin // the origin of each broadcast record, by its hash
 	sessions            map[wire.SessionID]*sessionState
+	lacksOlderSessions  bool // see resetChecksTo
 	sessionByPassword   map[string]wire.SessionID
 	writes              map[wire.SessionID]*sessionWrites
 	epochProposers      map[wire.Epoch]string // the leader that proposed each epoch, by name
@@ -156,6 +157,9 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 			timeoutByConn: make(map[schema.SessionGeneration]int32),
 			lastHeardAt:   make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1),
 			ownerGeneration: make([]schema.SessionGeneration, len(w.nodes)+1)}
+		if w.history.lacksOlderSessions { // the record may only have raised the timeout of one, which can happen twice
+			w.history.sessions[r.Session].firstTimeout = 0
+		}
 		for _, n := range w.nodes {
 			w.history.onTimeoutGranted(n, r.Session, s.Timeout)
 		}

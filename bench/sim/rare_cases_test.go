@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,6 +68,7 @@ func TestChecks_RefusedTimeoutIsNotGranted(t *testing.T) {
 func TestChecks_FsyncCountsAfterItsServerIsWiped(t *testing.T) {
 	w := builtWorld(SlowDisks, 0)
 	follower := w.nodes[0]
+	follower.tree = follower.disk.state.tree
 	follower.view.Quorum = w.current
 	e := entry{zxid: wire.MakeZxid(1, 1), cumulativeHash: 7}
 	follower.disk.pendingImage.entries = []entry{e}
@@ -81,6 +83,11 @@ func TestChecks_FsyncCountsAfterItsServerIsWiped(t *testing.T) {
 
 func TestChecks_WipedMajorityForgetsItsEpochs(t *testing.T) {
 	w := builtWorld(MajorityWiped, 0)
+	for slices.ContainsFunc(w.nodes, func(n *node) bool { return n.machine == nil }) {
+		e := w.pop()
+		w.now = e.at
+		e.do()
+	}
 	for _, n := range w.nodes {
 		n.disk.accepted = 3
 	}

@@ -68,6 +68,7 @@ func (w *world) resetChecksTo(servers ...*node) {
 	w.history.committed, w.history.digests = links[:kept:kept], trees[:kept:kept]
 	w.history.primaries, w.history.broadcast = primaries, broadcast
 	w.history.endAllPrimaries()
+	w.history.lacksOlderSessions = true
 	for _, c := range w.clients {
 		c.conn, c.open = nil, nil
 	}
