@@ -10,7 +10,6 @@ import (
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // view returns leader 1's View of an ensemble in which the given learners are serving. Ids above the voters' are
@@ -19,7 +18,7 @@ func view(voters, observers int, serving ...wire.ServerID) View {
 	v := View{Self: 1, Leader: 1, HasProgressReport: true, LeaderlessReason: "no leader"}
 	var majority quorum.Majority
 	for id := wire.ServerID(1); int(id) <= voters+observers; id++ {
-		v.Members = append(v.Members, Member{ID: id, Voter: int(id) <= voters, Release: Release{MaxClusterVersion: schema.MaxClusterVersion}})
+		v.Members = append(v.Members, Member{ID: id, Voter: int(id) <= voters})
 		if int(id) <= voters {
 			majority.Voters = append(majority.Voters, id)
 		}

@@ -16,7 +16,7 @@ var errFollowsZooKeeper = errors.New("the servers follow an Apache ZooKeeper ens
 
 // assessMigration returns the report of a server that follows an Apache ZooKeeper ensemble.
 func (v View) assessMigration() Report {
-	r := Report{Status: Healthy, FollowsZooKeeper: true, LeaderID: wire.Nobody, ReportedBy: v.Self, ClusterVersion: v.ClusterVersion,
+	r := Report{Status: Healthy, FollowsZooKeeper: true, LeaderID: wire.Nobody, ReportedBy: v.Self,
 		Problems: []string{}, Warnings: []string{}, Members: slices.Clone(v.Members)}
 	for i := range r.Members {
 		m := &r.Members[i]

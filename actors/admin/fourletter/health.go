@@ -4,7 +4,7 @@ import "encoding/json"
 
 // hlth writes the ensemble's health as one line of JSON, also while the server does not serve clients.
 func (w *Handler) hlth(a *response) {
-	report := w.Health(a.tree)
+	report := w.Health()
 	if w.RedactsWords() {
 		report = report.WithoutAddresses()
 	}

@@ -142,7 +142,7 @@ func (s *consoleService) recordTraffic() {
 		case <-s.history.ended:
 			return
 		}
-		report := s.o.Info.Health(nil)
+		report := s.o.Info.Health()
 		var ids []wire.ServerID
 		for _, m := range report.Members {
 			if m.ID != report.ReportedBy && (m.State == health.Serving || m.State == health.Lagging) {

@@ -72,7 +72,7 @@ func (s *commandService) top(q *commandRequest) (*adminapi.Top, error) {
 		return nil, err
 	}
 	var members []memberUsage
-	switch r := s.o.Info.Health(q.tree); q.URL.Query().Get("scope") {
+	switch r := s.o.Info.Health(); q.URL.Query().Get("scope") {
 	case "", "ensemble":
 		members = s.peerUsage.get(c, r)
 	case "server":

@@ -15,7 +15,7 @@ var errPromotionPending = errors.New("this server is an observer, and is about t
 // a voter that the quorum still needs.
 func (s *probeService) serveVotingReadiness(w http.ResponseWriter, _ *http.Request) {
 	vote := healthCheck{description: "vote"}
-	if s.o.Info.State.Membership.Load().AutopilotIsActive() && promotionPending(s.o.Info.Health(nil), s.o.Info.Config.Gather.Size) {
+	if s.o.Info.State.Membership.Load().AutopilotIsActive() && promotionPending(s.o.Info.Health(), s.o.Info.Config.Gather.Size) {
 		vote.err = errPromotionPending
 	}
 	writeHealthChecks(w, "ready", append(s.readiness(), vote)...)
