@@ -46,7 +46,7 @@ func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Serve
 		if f.Mode() != state.RoleLeader {
 			continue
 		}
-		r := f.Health(nil)
+		r := f.Health()
 		for _, m := range r.Members {
 			if _, err := r.LeadershipTransferTarget(m.ID); err == nil && !slices.Contains(never, m.ID) {
 				event.TransferByPriority.Emit(events, log).Int64("to", int64(m.ID)).
