@@ -173,9 +173,8 @@ func TestSim_InterruptedSynchronizationsLoseNothing(t *testing.T) {
 	}
 }
 
-// TestSim_SessionsExpireAfterAllDisksAreWiped: clients of an ensemble that has lost all its disks are told that their
-// sessions have expired, although they have seen later zxids than the ensemble has.
-func TestSim_SessionsExpireAfterAllDisksAreWiped(t *testing.T) {
+// An ensemble that has lost all its disks refuses its clients, which have seen later zxids, and serves them once they have restarted.
+func TestSim_ClientsAreRefusedAfterAllDisksAreWiped(t *testing.T) {
 	for seed := range scenarioSeeds(t, 5, 20) {
 		if _, err := Run(Options{Seed: uint64(seed), Scenario: AllWiped}); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
