@@ -73,6 +73,16 @@ func PlanFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultS
 	return steps
 }
 
+// withLeaderKill puts a kill of the leader first, if a plan that is long enough for one has none by itself. A default run ends
+// before its first cycle does, and no other fault shows as plainly what a failover costs.
+func withLeaderKill(steps []FaultStep, seed uint64, faults []Fault, span time.Duration) []FaultStep {
+	isPlanned := slices.ContainsFunc(steps, func(s FaultStep) bool { return s.Fault == KillLeader && s.ConcurrentFault == "" })
+	if span < minSpanWithPanic || !slices.Contains(faults, KillLeader) || isPlanned {
+		return steps
+	}
+	return slices.Insert(steps, 0, FaultStep{Fault: KillLeader, PauseBefore: longestCalm, Duration: time.Second, Seed: seed})
+}
+
 // StepName returns the display name of a fault, or of two concurrent faults.
 func StepName(fault, with Fault) string {
 	if with == "" {

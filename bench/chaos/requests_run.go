@@ -87,7 +87,8 @@ func (r *requestsRun) elapsed() time.Duration { return time.Since(r.workload.Sta
 
 // runSteps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
 func (r *requestsRun) runSteps(ctx context.Context) error {
-	for _, step := range PlanFaults(r.options.Seed, r.options.Faults, r.options.Duration) {
+	o := r.options
+	for _, step := range withLeaderKill(PlanFaults(o.Seed, o.Faults, o.Duration), o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, step.PauseBefore); err != nil {
 			return err
 		}
@@ -140,6 +141,22 @@ func (r *requestsRun) record(ctx context.Context, event FaultEvent, failure erro
 	return r.printServerFault(ctx, event)
 }
 
+// countDisconnected returns how many sessions have lost a connection to another server than the given one since a time.
+func countDisconnected(ops []history.Op, except string, since time.Duration) int {
+	sessions, serverOf := map[int]bool{}, map[int]string{}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case op.Kind == history.Close:
+			delete(serverOf, op.Session)
+		case op.Kind != history.ConnectionLost:
+			serverOf[op.Session] = cmp.Or(op.Server, serverOf[op.Session])
+		case op.End >= since && serverOf[op.Session] != "" && serverOf[op.Session] != except:
+			sessions[op.Session] = true
+		}
+	}
+	return len(sessions)
+}
+
 func (r *requestsRun) printServerFault(ctx context.Context, event FaultEvent) error {
 	// The outage ends with the next write, which may come after the recovery.
 	hasEnded := pollUntil(ctx, history.SessionTimeout, func() bool { return r.workload.History.LastWriteAt() > event.RecoveredAt })
@@ -149,6 +166,11 @@ func (r *requestsRun) printServerFault(ctx context.Context, event FaultEvent) er
 		effect = event.Stuck.Summary()
 	} else if !hasEnded {
 		effect = "writes have not resumed"
+	}
+	if event.Fault == KillLeader && event.ConcurrentFault == "" && len(event.AffectedServers) == 1 {
+		killed := r.ensemble.Addrs(0)[event.AffectedServers[0]-1]
+		recent, _ := r.workload.History.Since(event.InjectedAt - longestCalm) // earlier requests show each session's server
+		effect += fmt.Sprintf(", %s of other servers disconnected", plural(countDisconnected(recent, killed, event.InjectedAt), "client"))
 	}
 	notes := ""
 	if event.Detail != "" {
