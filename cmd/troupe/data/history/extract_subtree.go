@@ -36,7 +36,7 @@ type RecoveredSubtree struct {
 
 // ExtractSubtree reads a subtree, as it was at a recovery target, from a server's data directories.
 func ExtractSubtree(dataDir, dataLogDir string, q UndoQuery) (result *RecoveredSubtree, err error) {
-	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) (err error) {
+	err = withServerLog(dataDir, dataLogDir, q.Path, func(log *serverLog) (err error) {
 		result, err = log.extract(q)
 		return err
 	})

@@ -40,7 +40,7 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 
 // ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
 func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
-	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) error {
+	err = withServerLog(dataDir, dataLogDir, q.Path, func(log *serverLog) error {
 		s := newScan(q)
 		s.tree, s.committed, s.history.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
 		h, s.history.ReplayableFrom = s.history, log.tree.AppliedZxid()
@@ -68,7 +68,8 @@ type serverLog struct {
 }
 
 // withServerLog opens a server's files, and calls use. It tries again if the running server removes a file meanwhile.
-func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
+// Of a checkpoint, it loads only what the subtree at root and the later records need.
+func withServerLog(dataDir, dataLogDir, root string, use func(*serverLog) error) (err error) {
 	isSetAside := false
 	if backup.HasServerFiles(dataDir) {
 		isSetAside = filepath.Base(dataDir) != metadata.DirName
@@ -80,7 +81,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		dataDir, dataLogDir = state, log
 	}
 	for range maxReadAttempts {
-		err = openServerLog(dataDir, dataLogDir, isSetAside, use)
+		err = openServerLog(dataDir, dataLogDir, root, isSetAside, use)
 		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
@@ -88,7 +89,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	return err
 }
 
-func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*serverLog) error) (err error) {
+func openServerLog(dataDir, dataLogDir, root string, isSetAside bool, use func(*serverLog) error) (err error) {
 	o := unlocked.New().Options()
 	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
 	if err != nil {
@@ -109,14 +110,8 @@ func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*server
 	if err := log.CheckSnapshotZxid(snapshotZxid(state)); err != nil {
 		return err
 	}
-	if l.trimmed != 0 {
-		l.tree, err = loadSnapshotTree(state)
-		if err != nil {
-			return err
-		}
-	}
-	l.scan = func(each func(*schema.Record) error) error {
-		return log.Scan(0, func(e schema.Entry) error {
+	scanFrom := func(first wire.Zxid, each func(*schema.Record) error) error {
+		return log.Scan(first, func(e schema.Entry) error {
 			r, err := logreplay.DecodeRecord(e)
 			if err != nil {
 				return err
@@ -124,6 +119,16 @@ func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*server
 			r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 			return each(r)
 		})
+	}
+	l.scan = func(each func(*schema.Record) error) error { return scanFrom(0, each) }
+	if l.trimmed != 0 {
+		needed := newNeededZnodes(root)
+		if err := scanFrom(snapshotZxid(state)+1, func(r *schema.Record) error { needed.addRecord(r); return nil }); err != nil {
+			return err
+		}
+		if l.tree, err = loadSnapshotTree(state, needed); err != nil {
+			return err
+		}
 	}
 	return use(l)
 }
@@ -133,13 +138,13 @@ func snapshotZxid(s *snapshot.Snapshot) wire.Zxid {
 	return z
 }
 
-// loadSnapshotTree builds the tree of the last checkpoint.
-func loadSnapshotTree(state *snapshot.Snapshot) (*znode.Tree, error) {
+// loadSnapshotTree builds the needed part of the tree of the last checkpoint.
+func loadSnapshotTree(state *snapshot.Snapshot, needed *neededZnodes) (*znode.Tree, error) {
 	l := znode.NewLoader()
 	sessions := make(map[wire.SessionID]*schema.Session)
 	err := state.Load(func(path string, value []byte) error {
 		z, err := schema.UnpackZnode(value)
-		if err == nil && !l.AddNode(path, z) {
+		if err == nil && needed.includes(path, z) && !l.AddNode(path, z) {
 			err = errors.New("the znode's parent is missing from the checkpoint")
 		}
 		if err != nil {
