@@ -109,6 +109,12 @@ func New() *cobra.Command {
 			if err := s.client.prepare(&login, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
+			if isAnonymous := s.client.login == nil && s.client.tls == nil && len(s.client.addAuth) == 0; isAnonymous && s.server == "" && !s.asZkCli {
+				if o, ok := target.LocalCredentials(cmd.Context()); ok {
+					s.server, s.client.login, s.client.tls = o.Servers[0], o.Login, o.TLS
+					s.hasServersCredentials = true
+				}
+			}
 			var err error
 			s.server, err = target.ClientServers(cmd.Context(), s.server, &remote.Identity{TLS: s.client.tls})
 			if err != nil {

@@ -26,8 +26,10 @@ type shellOptions struct {
 	wait     bool // wait for a connection before the first command
 	json     bool
 	asZkCli  bool // see ZkCliFlag
-	version  string
-	client   javaConfig
+	// hasServersCredentials means that the client uses those of this machine's server, which no other server may get.
+	hasServersCredentials bool
+	version               string
+	client                javaConfig
 }
 
 // shell executes commands on one goroutine. Other goroutines may call only its handlers for watch events and session
@@ -103,6 +105,9 @@ func (s *shell) connect(ctx context.Context, server string) error {
 		return err
 	}
 	s.warnUnclosed(s.disconnect(ctx))
+	if s.hasServersCredentials && server != s.server {
+		s.client.login, s.client.tls, s.hasServersCredentials = nil, nil, false
+	}
 	if chroot != s.chroot {
 		s.workingPath = ""
 	}

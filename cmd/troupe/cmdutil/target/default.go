@@ -161,7 +161,7 @@ func (c candidates) withLocalEnsemble(ctx context.Context) candidates {
 }
 
 // ClientServers returns the value of a command's --server flag, or else the connect string of the default server. It is for
-// the shell and the recipes, which are ordinary clients: they never use the credentials of a zoo.cfg.
+// the shell and the recipes, which are ordinary clients: see LocalCredentials.
 func ClientServers(ctx context.Context, given string, id *remote.Identity) (string, error) {
 	if given != "" {
 		return given, nil
@@ -175,4 +175,20 @@ func ClientServers(ctx context.Context, given string, id *remote.Identity) (stri
 		return "", err
 	}
 	return found.clientAddress(ctx, id.TLS != nil), nil
+}
+
+// LocalCredentials returns the options of a session with the default server, if that is this machine's, admits no anonymous
+// client, and has credentials that this user may read. They serve a user who has named neither a server nor credentials.
+func LocalCredentials(ctx context.Context) (o client.Options, ok bool) {
+	found, err := findCandidates(ctx)
+	if err != nil || found.Config == nil || found.ConfigPath == "" || found.Servers != "" {
+		return o, false
+	}
+	// After an error, the session goes without credentials, and the server's refusal says what is missing.
+	o, _, err = Of(found.Config).SessionOptions(ctx)
+	if err != nil || o.Login == nil && o.TLS == nil {
+		return o, false
+	}
+	o.Servers = o.Servers[:1]
+	return o, true
 }

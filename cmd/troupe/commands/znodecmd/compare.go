@@ -1,7 +1,6 @@
 package znodecmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 
@@ -9,26 +8,27 @@ import (
 
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/remote"
+	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/data/compare"
 )
 
 const compareLong = `Compare two trees: every znode with its data, its ACL and all fields of its
-stat. Each tree is given as the address of a running server, or as the data
-directory or zoo.cfg of a stopped one. The servers may be Apache ZooKeeper or
-Troupe. A directory troupe.before-... with a server's earlier data works too.
+stat. Each tree is given as the address of a running server, or as a server's
+data directory or zoo.cfg. The servers may be Apache ZooKeeper or Troupe. A
+directory troupe.before-... with a server's earlier data works too. Missing
+znodes and differing values are listed before stats that differ.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
 /zookeeper/config are left out, since they differ from server to server. The
 five paths below /keeper that a Troupe server generates are left out as well.`
 
 const compareExample = `  troupe compare old1:2181 new1:2181 --auth digest:super:secret
-  troupe compare /var/lib/zookeeper zoo.cfg --json`
+  troupe compare /var/lib/zookeeper zoo.cfg --path /app --json`
 
 func newCompare() *cobra.Command {
 	var o compare.Options
 	var login remote.Flags
 	var asJSON bool
-	var limit int
 	cmd := &cobra.Command{
 		Use:     "compare A B",
 		Short:   "Compare the trees of two servers",
@@ -40,73 +40,48 @@ func newCompare() *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := login.Resolve(cmd.ErrOrStderr())
-			if err != nil {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if o.Path, err = sharedflags.ZnodePath("path", o.Path); err != nil {
 				return err
 			}
-			o.Client, o.Auth = id.ClientOptions()
+			if o.Identity, err = login.Resolve(cmd.ErrOrStderr()); err != nil {
+				return err
+			}
 			o.Log = output.ProblemLog(cmd.ErrOrStderr())
-			return compareTrees(cmd.Context(), cmd.OutOrStdout(), args, o, limit, asJSON)
+			result, err := compare.Trees(cmd.Context(), [2]string(args), o)
+			switch {
+			case err != nil:
+			case asJSON:
+				err = output.PrintJSON(cmd.OutOrStdout(), result)
+			default:
+				printComparison(cmd.OutOrStdout(), args, result)
+			}
+			if err == nil && !result.Equal {
+				return output.ErrFailed
+			}
+			return err
 		},
 	}
+	cmd.Flags().StringVar(&o.Path, "path", "/", "compare only this subtree")
 	login.Bind(cmd)
 	output.BindJSON(cmd, &asJSON)
-	cmd.Flags().IntVar(&limit, "most", 20, "print at most this many differences; 0 prints all")
+	cmd.Flags().IntVar(&o.Limit, "most", 20, "print at most this many differences; 0 prints all")
 	return cmd
 }
 
-// compareResult is the output of 'troupe compare --json'.
-type compareResult struct {
-	Equal             bool                 `json:"equal"`
-	Znodes            [2]int               `json:"znodes"`
-	ChangedDuringRead [2]bool              `json:"written_to_meanwhile"`
-	Differences       []compare.Difference `json:"differences"`
-}
-
-func compareTrees(ctx context.Context, out io.Writer, sources []string, o compare.Options, limit int, asJSON bool) error {
-	var trees [2]*compare.Tree
-	for i, source := range sources {
-		var err error
-		trees[i], err = compare.ReadTree(ctx, source, o)
-		if err != nil {
-			return err
+func printComparison(out io.Writer, names []string, r compare.Result) {
+	for i, name := range names {
+		if r.ChangedDuringRead[i] {
+			fmt.Fprintf(out, "%s changed while it was read, so the result may be wrong: compare again while nothing writes to it.\n", name)
 		}
 	}
-	a, b := trees[0], trees[1]
-	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, ChangedDuringRead: [2]bool{a.ChangedDuringRead, b.ChangedDuringRead},
-		Differences: compare.DiffTrees(a, b, limit)}
-	c.Equal = len(c.Differences) == 0 && !a.ChangedDuringRead && !b.ChangedDuringRead
-	if c.Differences == nil {
-		c.Differences = []compare.Difference{}
-	}
-	if asJSON {
-		if err := output.PrintJSON(out, c); err != nil {
-			return err
-		}
-	} else {
-		c.print(out, a, b)
-	}
-	if !c.Equal {
-		return output.ErrFailed
-	}
-	return nil
-}
-
-// print writes the result as text.
-func (c *compareResult) print(out io.Writer, a, b *compare.Tree) {
-	for _, t := range []*compare.Tree{a, b} {
-		if t.ChangedDuringRead {
-			fmt.Fprintf(out, "%s changed while it was read, so the result may be wrong: compare again while nothing writes to it.\n", t.Name)
-		}
-	}
-	for _, d := range c.Differences {
+	for _, d := range r.Differences {
 		fmt.Fprintf(out, "%q: %s: %s, and %s\n", d.Path, d.Field, d.ValueInA, d.ValueInB)
 	}
 	switch {
-	case c.Equal:
-		fmt.Fprintf(out, "Equal: %d znodes.\n", c.Znodes[0])
-	case len(c.Differences) > 0:
-		fmt.Fprintf(out, "Not equal: %s has %d znodes, %s has %d.\n", a.Name, c.Znodes[0], b.Name, c.Znodes[1])
+	case r.Equal:
+		fmt.Fprintf(out, "Equal: %d znodes.\n", r.Znodes[0])
+	case len(r.Differences) > 0:
+		fmt.Fprintf(out, "Not equal: %s has %d znodes, %s has %d.\n", names[0], r.Znodes[0], names[1], r.Znodes[1])
 	}
 }

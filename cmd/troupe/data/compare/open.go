@@ -3,9 +3,9 @@ package compare
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -18,47 +18,67 @@ import (
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/data/backup"
+	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 	"troupe/wire/client"
 )
 
-// Options are the options of ReadTree.
+// Options are the options of Trees.
 type Options struct {
-	Client client.Options // how to connect to running servers
-	Auth   []string       // credentials, as in digest:super:PASSWORD
-	Log    zerolog.Logger
+	Path     string           // the root of the subtree to compare
+	Limit    int              // the most differences to return; 0 for all
+	Identity *remote.Identity // for running servers
+	Log      zerolog.Logger
 }
 
-// ReadTree reads a tree. source is a stopped server's data directory or zoo.cfg, a directory with data that a server has set
-// aside, or the addresses of running servers.
-func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
-	t := &Tree{Name: source, Nodes: make(map[string]Node)}
-	info, err := os.Stat(source)
+func open(ctx context.Context, name string, o Options) (source, error) {
+	info, err := os.Stat(name)
 	switch {
-	case err != nil && !strings.Contains(source, "/"):
-		err = t.readLive(ctx, o)
-	case err != nil && hasChroot(source):
-		err = errors.New("compare reads whole trees, and does not apply a chroot: compare the outputs of 'troupe export --path' instead")
-	case err != nil:
-	case info.IsDir() && isSetAside(source):
-		err = t.readSetAside(ctx, o)
-	case info.IsDir():
-		cfg := config.Default()
-		cfg.DataDir, cfg.DataLogDir = source, source
-		err = t.readStored(&cfg, o)
-	default:
-		var cfg config.Config
-		cfg, err = config.LoadPartial(source)
-		if err == nil {
-			err = t.readStored(&cfg, o)
+	case err != nil && !strings.Contains(name, "/"):
+		options, auth := o.Identity.ClientOptions()
+		if options.Servers, _, err = client.ParseServers(name); err != nil {
+			return nil, err
 		}
+		return dial(ctx, options, auth)
+	case err != nil && hasChroot(name):
+		return nil, errors.New("compare does not apply a chroot: give the subtree with --path")
+	case err != nil:
+		return nil, err
+	case info.IsDir() && isSetAside(name):
+		return readSetAside(ctx, name, o)
+	case info.IsDir():
+		if path := target.ConfigPathOf(ctx, name); path != "" {
+			return open(ctx, path, o)
+		}
+		cfg := config.Default()
+		cfg.DataDir, cfg.DataLogDir = name, name
+		return readStored(&cfg, o)
 	}
+	cfg, err := config.LoadPartial(name)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", source, err)
+		return nil, err
 	}
-	t.hideVirtual()
-	return t, nil
+	if _, running, err := datadir.LockHolder(cfg.DataDir); err == nil && running {
+		return dialConfigured(ctx, name, o)
+	}
+	return readStored(&cfg, o)
+}
+
+// dialConfigured connects to the running server of a zoo.cfg, with that server's credentials unless the user has given any.
+func dialConfigured(ctx context.Context, path string, o Options) (source, error) {
+	cfg, _, err := target.LoadAsAnyUser(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	t := target.Of(cfg)
+	t.ID = o.Identity
+	options, auth, err := t.SessionOptions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	options.Servers = options.Servers[:1] // another member's tree may differ
+	return dial(ctx, options, auth)
 }
 
 // hasChroot reports whether a source that is no file has the form HOST:PORT/CHROOT.
@@ -68,10 +88,10 @@ func hasChroot(source string) bool {
 }
 
 // readStored reads the data directories of a stopped server.
-func (t *Tree) readStored(cfg *config.Config, o Options) error {
+func readStored(cfg *config.Config, o Options) (source, error) {
 	standing, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	trusting := *cfg
 	trusting.TrustCopied = true // a comparison is how an operator judges doubtful files
@@ -86,18 +106,33 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	} else if tree, _, err = importer.CheckImport(&trusting, persistence.Options{}, o.Log); err == nil && tree == nil {
 		err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
 	}
-	if err != nil {
-		return err
-	}
-	t.addAll(tree)
-	return nil
+	return storedTree{tree}, err
 }
 
-func (t *Tree) addAll(tree *znode.Tree) {
-	for path, z := range tree.All() {
-		_, children := tree.Lookup(path)
-		t.add(path, z.Data, *z.ACL, z.Stat(children))
+// storedTree is a tree that was loaded from files.
+type storedTree struct{ *znode.Tree }
+
+func (t storedTree) close(context.Context) {}
+
+func (t storedTree) walk(ctx context.Context, root string, visit func(node)) (changed bool, err error) {
+	z, children := t.Lookup(root)
+	if z == nil {
+		return false, nil
 	}
+	n := node{path: root, data: z.Data, acl: *z.ACL, stat: z.Stat(children)}
+	if children == 0 {
+		visit(n)
+		return false, nil
+	}
+	names, _ := t.Children(root)
+	names = hideVirtual(&n, slices.Sorted(slices.Values(names)))
+	visit(n)
+	for _, name := range names {
+		if _, err := t.walk(ctx, subtree.ChildPath(root, name), visit); err != nil {
+			return false, err
+		}
+	}
+	return false, ctx.Err()
 }
 
 // isSetAside reports whether a directory is like troupe.before-<time>. ZooKeeper's dataDir may have a subdirectory "log" too.
@@ -107,68 +142,26 @@ func isSetAside(dir string) bool {
 }
 
 // readSetAside reads data that a server has set aside, and changes none of their files.
-func (t *Tree) readSetAside(ctx context.Context, o Options) error {
-	dirs := []string{t.Name}
-	if path := target.ConfigPathOf(ctx, filepath.Join(t.Name, "..")); path != "" {
+func readSetAside(ctx context.Context, dir string, o Options) (source, error) {
+	dirs := []string{dir}
+	if path := target.ConfigPathOf(ctx, filepath.Join(dir, "..")); path != "" {
 		if cfg, err := config.LoadPartial(path); err == nil { // a log that is not found is reported below
-			dirs = append(dirs, backup.InDataLogDir(&cfg, t.Name))
+			dirs = append(dirs, backup.InDataLogDir(&cfg, dir))
 		}
 	}
 	parent, state, log, err := backup.SymlinkDataDirs(dirs...)
 	if errors.Is(err, backup.ErrPartialData) {
-		return errors.New("the directory has only a part of the data: dataDir and dataLogDir each have a directory of this name. " +
+		return nil, errors.New("the directory has only a part of the data: dataDir and dataLogDir each have a directory of this name. " +
 			"Name the one in the dataDir of a running server, or copy the contents of both into one directory")
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cfg := config.Default()
 	cfg.DataDir, cfg.DataLogDir = state, log
 	data, err := logreplay.ReadOfflineData(&cfg, unlocked.New().Options(), o.Log)
-	if err == nil {
-		t.addAll(data.Tree)
+	if err := errors.Join(err, os.RemoveAll(parent)); err != nil { // removes only the symlinks
+		return nil, err
 	}
-	return errors.Join(err, os.RemoveAll(parent)) // removes only the symlinks
-}
-
-// maxReadAttempts is the maximum number of times that a tree is read if clients keep writing to it during the read.
-const maxReadAttempts = 3
-
-// readLive reads the tree of running servers.
-func (t *Tree) readLive(ctx context.Context, o Options) error {
-	servers, _, err := client.ParseServers(t.Name)
-	if err != nil {
-		return err
-	}
-	o.Client.Servers = servers
-	conn, err := client.Dial(ctx, o.Client)
-	if err != nil {
-		return fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, o.Client))
-	}
-	defer func() { _ = conn.Close(ctx) }() // an error does not matter after the tree was read
-	for _, auth := range o.Auth {
-		scheme, secret, _ := strings.Cut(auth, ":")
-		if err := conn.AddAuth(ctx, scheme, []byte(secret)); err != nil {
-			return err
-		}
-	}
-	features, err := conn.Features(ctx)
-	if err != nil {
-		return err
-	}
-	for range maxReadAttempts {
-		if err := conn.Sync(ctx, "/"); err != nil {
-			return err
-		}
-		before := conn.LastZxid()
-		clear(t.Nodes)
-		if err := t.readAll(ctx, conn, features); err != nil {
-			return err
-		}
-		t.ChangedDuringRead = conn.LastZxid() != before
-		if !t.ChangedDuringRead {
-			return nil
-		}
-	}
-	return nil
+	return storedTree{data.Tree}, nil
 }

@@ -3,10 +3,12 @@ package compare
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
+	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/treewalk"
@@ -15,64 +17,105 @@ import (
 // batchSize is the number of znodes that are read concurrently.
 const batchSize = 500
 
+// liveTree is the tree of a running server.
+type liveTree struct {
+	conn     *client.Conn
+	features wire.Features
+}
+
+func dial(ctx context.Context, o client.Options, auths []string) (source, error) {
+	for _, auth := range auths {
+		scheme, secret, _ := strings.Cut(auth, ":")
+		o.Auth = append(o.Auth, wire.Auth{Scheme: scheme, Auth: []byte(secret)})
+	}
+	conn, err := client.Dial(ctx, o)
+	if err != nil {
+		return nil, fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, o))
+	}
+	t := &liveTree{conn: conn}
+	if t.features, err = conn.Features(ctx); err != nil {
+		t.close(ctx)
+		return nil, err
+	}
+	return t, nil
+}
+
+func (t *liveTree) close(ctx context.Context) {
+	_ = t.conn.Close(ctx) // the session holds nothing, and may as well expire
+}
+
 // liveZnode is what has been read of a znode so far.
 type liveZnode struct {
-	node    Node
+	node
 	hasData bool // the znode's data and Stat are known from the parent's child list
 	listed  bool
 	err     error
 }
 
-// readAll reads all znodes of a running server.
-func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Features) error {
-	read := func(batch []*treewalk.Entry[liveZnode]) error { return readNodes(ctx, conn, features, batch) }
-	return treewalk.Walk(&treewalk.Entry[liveZnode]{Path: "/"}, batchSize, read, func(e *treewalk.Entry[liveZnode]) error {
-		switch err := e.Value.err; {
-		case errors.Is(err, wire.NoNode) && e.Path != "/": // the znode was deleted during the walk
-		case errors.Is(err, wire.NoAuth):
-			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth or --auth-file", e.Path, err)
-		case err != nil:
-			return fmt.Errorf("%s: %w", e.Path, err)
-		case !ignoredPaths[e.Path]:
-			t.Nodes[e.Path] = e.Value.node
+type liveEntry = treewalk.Entry[liveZnode]
+
+// walk reads the state at its beginning, unless it meets a later zxid or a deleted znode.
+func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (changed bool, err error) {
+	if err := t.conn.Sync(ctx, "/"); err != nil {
+		return false, err
+	}
+	if _, err := t.conn.Exists(ctx, root, false); errors.Is(err, wire.NoNode) { // its reply has the server's last zxid
+		return false, nil
+	}
+	began := t.conn.LastZxid()
+	read := func(batch []*liveEntry) error { return t.readNodes(ctx, batch) }
+	err = treewalk.Walk(&liveEntry{Path: root}, batchSize, read, func(e *liveEntry) error {
+		switch z := &e.Value; {
+		case errors.Is(z.err, wire.NoNode):
+			changed = true
+		case errors.Is(z.err, wire.NoAuth):
+			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth or --auth-file", e.Path, z.err)
+		case z.err != nil:
+			return fmt.Errorf("%s: %w", e.Path, z.err)
+		default:
+			changed = changed || max(z.stat.Mzxid, z.stat.Pzxid) > began && !strings.HasPrefix(e.Path, "/zookeeper/")
+			visit(z.node)
 		}
 		return nil
 	})
+	return changed, err
 }
 
 // readNodes reads znodes and lists their children. It pipelines all requests, so any number of znodes takes two or
 // three round trips. If the server supports it, a list includes the children's data; ACLs always need their own
 // request.
-func readNodes(ctx context.Context, conn *client.Conn, features wire.Features, batch []*treewalk.Entry[liveZnode]) error {
-	err := treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
+func (t *liveTree) readNodes(ctx context.Context, batch []*liveEntry) error {
+	err := treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+		e.Value.path = e.Path
 		if e.Value.hasData {
 			return []wire.Request{&wire.GetACL{Path: e.Path}}
 		}
 		return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}}
 	}, applyReply)
-	if err == nil && features&wire.FeatureListWithStatAndData != 0 {
-		err = treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
-			return e.Value.ifUnlisted(&wire.ListChildren{Path: e.Path, More: true, Stats: true, Data: true})
+	if err == nil && t.features&wire.FeatureListWithStatAndData != 0 {
+		err = treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+			if !e.Value.isUnlisted() {
+				return nil
+			}
+			return []wire.Request{&wire.ListChildren{Path: e.Path, More: true, Stats: true, Data: true}}
 		}, applyListWithData)
 	}
 	if err != nil {
 		return err
 	}
-	return treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
-		return e.Value.ifUnlisted(&wire.GetChildren{Path: e.Path})
+	return treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+		if !e.Value.isUnlisted() {
+			return nil
+		}
+		return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
 	}, applyReply)
 }
 
-// ifUnlisted returns the given list request if the znode has children that were not listed yet, and otherwise none.
-func (z *liveZnode) ifUnlisted(list wire.Request) []wire.Request {
-	if z.err != nil || z.node.Stat.NumChildren == 0 || z.listed {
-		return nil
-	}
-	return []wire.Request{list}
-}
+// isUnlisted reports whether the znode has children that were not listed yet.
+func (z *liveZnode) isUnlisted() bool { return z.err == nil && z.stat.NumChildren > 0 && !z.listed }
 
 // applyReply stores a reply in the entry, keeping the first error.
-func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
+func applyReply(e *liveEntry, r client.Reply) {
 	z := &e.Value
 	body, err := r.Body()
 	if z.err != nil || err != nil {
@@ -81,12 +124,13 @@ func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
 	}
 	switch b := body.(type) {
 	case *wire.DataReply:
-		z.node.DataHash, z.node.Stat = sha256.Sum256(b.Data), b.Stat
+		z.data, z.stat = slices.Clone(b.Data), b.Stat
 	case *wire.ACLReply:
-		z.node.ACL = fmt.Sprint(b.ACL)
-	case *wire.NamesReply:
-		z.listed = true
-		for _, name := range b.Names {
+		z.acl = b.ACL
+	case *wire.NamesStatReply:
+		z.listed, z.stat.Pzxid = true, b.Stat.Pzxid // which shows a change since the first read
+		slices.Sort(b.Names)
+		for _, name := range hideVirtual(&z.node, b.Names) {
 			e.AddChild(name)
 		}
 	}
@@ -95,14 +139,19 @@ func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
 // applyListWithData stores the reply to ClickHouse Keeper's request that lists children with their Stats and data. That
 // request fails if the reply is too long or a child is unreadable; the getChildren that follows then reports any real
 // error.
-func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
+func applyListWithData(e *liveEntry, r client.Reply) {
 	body, err := r.Body()
 	b, ok := body.(*wire.ChildrenReply)
 	if err != nil || !ok || len(b.Stats) != len(b.Names) || len(b.Data) != len(b.Names) {
 		return
 	}
-	e.Value.listed = true
-	for i, name := range b.Names {
-		e.AddChild(name).Value = liveZnode{node: Node{DataHash: sha256.Sum256(b.Data[i]), Stat: b.Stats[i]}, hasData: true}
+	e.Value.listed, e.Value.stat.Pzxid = true, b.Stat.Pzxid
+	order := make([]int, len(b.Names))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int { return strings.Compare(b.Names[i], b.Names[j]) })
+	for _, i := range order {
+		e.AddChild(b.Names[i]).Value = liveZnode{node: node{data: slices.Clone(b.Data[i]), stat: b.Stats[i]}, hasData: true}
 	}
 }

@@ -40,7 +40,7 @@ func (p *Plan) Apply(ctx context.Context) (Result, error) {
 	a := &applier{Plan: p, deletedParents: make(map[string]bool), overwritten: make(map[string]bool), result: Result{Conflicts: []string{}}}
 	err := a.run(ctx)
 	a.result.Overwritten = len(a.overwritten)
-	slices.SortFunc(a.result.Conflicts, comparePaths)
+	slices.SortFunc(a.result.Conflicts, ComparePaths)
 	a.result.Conflicts = slices.Compact(a.result.Conflicts)
 	return a.result, err
 }

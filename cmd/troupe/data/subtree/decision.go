@@ -59,7 +59,7 @@ func (p *Plan) Decisions() []Decision {
 		d.Content = contentChecksum(s.Node)
 		d.Czxid, d.Mzxid, d.Aversion = s.plannedStat.Czxid, s.plannedStat.Mzxid, s.plannedStat.Aversion
 	}
-	slices.SortFunc(all, func(a, b Decision) int { return comparePaths(string(a.Path), string(b.Path)) })
+	slices.SortFunc(all, func(a, b Decision) int { return ComparePaths(string(a.Path), string(b.Path)) })
 	return all
 }
 

@@ -81,8 +81,8 @@ func parentOf(path string) string {
 	return parent
 }
 
-// comparePaths orders paths depth first: a znode is followed directly by its descendants.
-func comparePaths(a, b string) int {
+// ComparePaths orders paths depth first: a znode is followed directly by its descendants.
+func ComparePaths(a, b string) int {
 	for i := range min(len(a), len(b)) {
 		switch {
 		case a[i] == b[i]:

@@ -171,7 +171,7 @@ func (p *Plan) loadApproved(all []*Node) error {
 	for _, d := range earlier.Decisions {
 		path := string(d.Path)
 		p.approved[path] = d
-		_, wanted := slices.BinarySearchFunc(all, path, func(n *Node, path string) int { return comparePaths(n.Path, path) })
+		_, wanted := slices.BinarySearchFunc(all, path, func(n *Node, path string) int { return ComparePaths(n.Path, path) })
 		if !wanted && d.writes() {
 			p.Changes = append(p.Changes, Change{Conflict, path, "the source no longer has it"})
 		}
@@ -181,7 +181,7 @@ func (p *Plan) loadApproved(all []*Node) error {
 
 // sortDepthFirst returns the nodes depth first, with all their ancestors.
 func (p *Plan) sortDepthFirst(nodes []Node) (all []*Node, err error) {
-	slices.SortFunc(nodes, func(a, b Node) int { return comparePaths(a.Path, b.Path) })
+	slices.SortFunc(nodes, func(a, b Node) int { return ComparePaths(a.Path, b.Path) })
 	last := "" // the previous node's path; in depth-first order, only its ancestors can be shared with later nodes
 	for i := range nodes {
 		n := &nodes[i]
