@@ -22,7 +22,7 @@ type browser struct {
 	in      io.Writer
 	answers chan answer
 	session string
-	calls   int
+	calls   *int // of all tabs
 }
 
 type answer struct {
@@ -55,7 +55,7 @@ func browse(t *testing.T, language string) *browser {
 		t.Fatal(err)
 	}
 	_, _ = theirIn.Close(), theirOut.Close() // the browser has its own copies of these descriptors
-	b := &browser{t: t, in: in, answers: make(chan answer, 1)}
+	b := &browser{t: t, in: in, answers: make(chan answer, 1), calls: new(int)}
 	t.Cleanup(func() {
 		_, _ = b.call("Browser.close", nil) // the browser may exit before it answers
 		select {
@@ -68,8 +68,14 @@ func browse(t *testing.T, language string) *browser {
 		wait.Until(t, "the browser's other processes leave its folder alone", func() bool { return os.RemoveAll(dir) == nil })
 	})
 	go b.read(out)
+	return b.newWindow()
+}
+
+// newWindow opens another page, which shares the browser's cookies. Unlike a tab, it does not hide the first.
+func (b *browser) newWindow() *browser {
+	b = &browser{t: b.t, in: b.in, answers: b.answers, calls: b.calls}
 	var target struct{ TargetID string }
-	b.do("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
+	b.do("Target.createTarget", map[string]any{"url": "about:blank", "newWindow": true}, &target)
 	var attached struct{ SessionID string }
 	b.do("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &attached)
 	b.session = attached.SessionID
@@ -93,8 +99,8 @@ func (b *browser) read(out io.Reader) {
 
 // call calls a DevTools method, and returns its result.
 func (b *browser) call(method string, with any) (json.RawMessage, error) {
-	b.calls++
-	call := map[string]any{"id": b.calls, "method": method, "params": with}
+	*b.calls++
+	call := map[string]any{"id": *b.calls, "method": method, "params": with}
 	if with == nil {
 		delete(call, "params")
 	}
@@ -110,8 +116,8 @@ func (b *browser) call(method string, with any) (json.RawMessage, error) {
 	}
 	select {
 	case a, open := <-b.answers:
-		if !open || a.Error != nil || a.ID != b.calls {
-			return nil, fmt.Errorf("answer %d to call %d: %+v", a.ID, b.calls, a.Error)
+		if !open || a.Error != nil || a.ID != *b.calls {
+			return nil, fmt.Errorf("answer %d to call %d: %+v", a.ID, *b.calls, a.Error)
 		}
 		return a.Result, nil
 	case <-time.After(time.Minute):

@@ -97,7 +97,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	for _, page := range []string{"sessions", "tree", "load"} {
 		b.run(fmt.Sprintf("location.hash = %q", page))
 		b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && document.body.innerText.includes('not part of a quorum') && ", page) +
-			"!document.body.innerText.includes('ZooKeeper instance') && ![...document.querySelectorAll('h2')].some((h) => h.checkVisibility())")
+			"!document.body.innerText.includes('ZooKeeper instance') && ![...document.querySelectorAll('h2:not(#expiries-title)')].some((h) => h.checkVisibility())")
 	}
 }
 

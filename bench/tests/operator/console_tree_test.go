@@ -65,6 +65,12 @@ func TestConsole_TreePage(t *testing.T) {
 		{"deletes a queue that keeps growing", treePage.checkGrowingQueue},
 		{"warns before it opens private znodes", treePage.checkOpeningACL},
 		{"spares a lock that was taken again", treePage.checkReplacedZnode},
+		{"refuses an ACL for a znode that was replaced", treePage.checkACLOfReplacedZnode},
+		{"previews only real changes of ACLs", treePage.checkACLPreview},
+		{"tells the truth after a lost reply", treePage.checkLostReplies},
+		{"creates a child no more open than its parent", treePage.checkNewChild},
+		{"drops a deleted znode from the results", treePage.checkDeletedResult},
+		{"agrees with du", treePage.checkSizes},
 		{"does not ask alice to log in", treePage.checkRefusalsAfterLogin},
 	} {
 		passed := t.Run(task.name, func(t *testing.T) {

@@ -76,7 +76,7 @@ export class Feed {
     } catch (e) {
       if (generation !== this.generation) return;
       this.failure = explain(e);
-      if (isDenied(e) || (needsLeader && !server.hasLeader)) this.forget();
+      if (isDenied(e)) this.forget();
     }
     review();
     if (isFinal || generation !== this.generation) return;
@@ -116,7 +116,7 @@ export function review() {
   setText(byID('trouble'), failure);
   byID('trouble').hidden = !failure;
   byID('main').classList.toggle('failed', Boolean(failure)); // during an outage, its explanation then replaces the page
-  const outdated = running.filter((feed) => feed.source.regions.length && feed.isOutdated());
+  const outdated = running.filter((feed) => feed.isOutdated() && feed.source.regions.some((id) => byID(id).checkVisibility()));
   for (const feed of running) {
     for (const id of feed.source.regions) byID(id).classList.toggle('outdated', outdated.includes(feed));
   }
