@@ -34,7 +34,7 @@ func (n *node) status() health.Reason {
 func (n *node) describeUnlinked(id wire.ServerID) explain.Peer {
 	o := n.w.nodes[id]
 	if !o.isRunningMember() {
-		return explain.Peer{LinkFailure: reason.PeerDown.Format(id, o.address())}
+		return explain.Peer{LinkFailure: reason.PeerDown.New(id, o.address())}
 	}
 	a := fmt.Sprint("server ", n.id)
 	b := fmt.Sprint("server ", id)
@@ -50,7 +50,7 @@ func (n *node) describeUnlinked(id wire.ServerID) explain.Peer {
 	}
 	for _, pair := range [][2]*node{{n, o}, {o, n}} {
 		if err := pair[0].refusalOf(pair[1]); err != nil {
-			return explain.Peer{LinkFailure: reason.PeerRefused.Format(id, pair[0].id, err)}
+			return explain.Peer{LinkFailure: reason.PeerRefused.New(id, pair[0].id, err)}
 		}
 	}
 	return explain.Peer{}

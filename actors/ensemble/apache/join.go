@@ -186,7 +186,7 @@ func (e *OldEnsemble) noLeaderReason(failures []error, hasCopy bool) health.Reas
 		texts = append(texts, err.Error())
 		refused = refused || errors.As(err, new(refusedError))
 	}
-	tried := strings.Join(texts, "; ")
+	tried := errors.New(strings.Join(texts, "; "))
 	switch {
 	case len(e.servers) == 0:
 		return reason.TakeoverIncomplete.New()

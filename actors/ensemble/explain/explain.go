@@ -32,7 +32,7 @@ type Server struct {
 // Peer says why a member has no link.
 type Peer struct {
 	Conflict            health.Reason // the data conflict for which the two servers reject each other, if there is one
-	LinkFailure         string        // any other cause, with its remedy; "" if it is unknown
+	LinkFailure         health.Reason // any other cause, with its remedy; zero if it is unknown
 	RejectsNonMember    bool          // LinkFailure says only that the peer does not list this server
 	ServesWithoutServer bool          // the peer serves, and its stored membership lacks this server
 }
@@ -154,17 +154,13 @@ func (s Server) conflictOr(r health.Reason, unreachable []wire.ServerID) health.
 func (s Server) obstacles(unreachable []wire.ServerID) (conflict health.Reason, failures []health.Reason) {
 	for _, id := range unreachable {
 		switch p := s.Peer(id); {
-		case p.Conflict.Text == "" && p.LinkFailure != "":
-			failures = append(failures, p.linkFailure(id))
+		case p.Conflict.Text == "" && p.LinkFailure.Text != "":
+			failures = append(failures, p.LinkFailure)
 		case p.Conflict.Text != "" && (conflict.Text == "" || id == s.ServingMember):
 			conflict = p.Conflict
 		}
 	}
 	return conflict, failures
-}
-
-func (p Peer) linkFailure(id wire.ServerID) health.Reason {
-	return health.Reason{Text: p.LinkFailure}.WithMessages(health.Message{Code: "peer_unlinked", Fields: []string{fmt.Sprint(id)}, Text: p.LinkFailure})
 }
 
 func appended(r health.Reason, details ...health.Reason) health.Reason {
@@ -181,8 +177,8 @@ func (s Server) removed(unreachable []wire.ServerID) health.Reason {
 	}
 	r := reason.NotAMember.New()
 	for _, id := range unreachable {
-		if p := s.Peer(id); p.LinkFailure != "" && !p.RejectsNonMember {
-			r = appended(r, p.linkFailure(id))
+		if p := s.Peer(id); p.LinkFailure.Text != "" && !p.RejectsNonMember {
+			r = appended(r, p.LinkFailure)
 		}
 	}
 	return r

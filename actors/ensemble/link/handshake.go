@@ -12,6 +12,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/version"
 	"troupe/cluster/handshake"
+	"troupe/cluster/health"
 	"troupe/cluster/silence"
 	"troupe/wire/peermsg"
 )
@@ -131,7 +132,7 @@ func (l *Link) onGotHello(c actor.Context, g *helloReceived) {
 
 func (l *Link) refuse(g *helloReceived, err error) {
 	if !l.up {
-		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Network.o.Self, err))
+		l.peerConn.setLastError(reason.PeerRefused.New(l.o.Peer, l.o.Network.o.Self, shortLine(err.Error())))
 	}
 	if l.rejectionLogFilter.isNew(err.Error()) {
 		l.log.Warn().Str("code", "peer_rejected").Stringer("from", g.in.conn).Err(err).Msg("rejected a server's handshake; the connection will be retried")
@@ -233,7 +234,7 @@ func (l *Link) markUp(c actor.Context) {
 	l.peerConn.setPeerHello(&theirs)
 	l.rejectionLogFilter.reset()
 	l.rejectedLogFilter.reset()
-	l.peerConn.setLastError("")
+	l.peerConn.setLastError(health.Reason{})
 	l.o.Network.counters.LinksUp.Add(1)
 	event.Event{Type: event.LinkUp, Server: l.o.Peer}.Emit(l.o.Events, l.log).
 		Str("address", l.o.Network.address(l.o.Peer)).Stringer("from", l.in.conn).Msg("link up")
@@ -309,7 +310,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 		if l.o.OnRejectedAsNonMember != nil && refusal.isNonMember() {
 			l.o.OnRejectedAsNonMember(c)
 		}
-		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Peer, refusal))
+		l.peerConn.setLastError(reason.PeerRefused.New(l.o.Peer, l.o.Peer, shortLine(refusal.Error())))
 		if l.rejectedLogFilter.isNew(why.Error()) {
 			l.log.Warn().Str("code", "rejected_by_peer").Str("address", l.o.Network.address(l.o.Peer)).Err(why).
 				Msg("a server rejected this server's handshake; the connection will be retried")

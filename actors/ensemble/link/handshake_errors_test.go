@@ -55,11 +55,11 @@ func TestHandshake_TimeoutIsNotBlamedOnTheSecret(t *testing.T) {
 			for range 2 { // the dialer's timeout doubles, and passes the listener's
 				wait.Until(t, "the handshake times out", func() bool {
 					_, _, err := dialer.peers.get(1).connectSecurely(t.Context(), 0)
-					return err != nil && strings.Contains(dialer.LastError(1), "MTU")
+					return err != nil && strings.Contains(dialer.LastError(1).Text, "MTU")
 				})
 			}
 			listenerLog.has(t, "MTU")
-			if all := dialer.LastError(1) + listenerLog.String(); strings.Contains(all, "secret") {
+			if all := dialer.LastError(1).Text + listenerLog.String(); strings.Contains(all, "secret") {
 				t.Errorf("the secret is blamed: %s", all)
 			}
 		})

@@ -8,28 +8,29 @@ import (
 
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
-// LastError returns why the link to a peer is down, with the remedy. It is "" if the link is up, or nothing is known
+// LastError returns why the link to a peer is down, with the remedy. It is zero if the link is up, or nothing is known
 // yet.
-func (n *Network) LastError(id wire.ServerID) string {
+func (n *Network) LastError(id wire.ServerID) health.Reason {
 	p := n.peers.get(id)
 	if p == nil {
-		return ""
+		return health.Reason{}
 	}
 	why := p.downReason()
-	if hint := n.port.LoopbackHint(id); why != "" && hint != "" {
-		return why + "; " + hint
+	if hint := n.port.LoopbackHint(id); why.Text != "" && hint != "" {
+		return why.Append("; ", health.Reason{Text: hint})
 	}
 	return why
 }
 
-func (p *peerConn) downReason() string {
+func (p *peerConn) downReason() health.Reason {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.dialBack.isLasting() && (p.lastError == "" || IsNonMemberRejection(p.lastError)) {
-		return reason.PeerUnreachable.Format(p.peer, p.dialBack.describe(p.network.Addr()))
+	if p.dialBack.isLasting() && (p.lastError.Text == "" || IsNonMemberRejection(p.lastError.Text)) {
+		return reason.PeerUnreachable.New(p.peer, p.dialBack.describe(p.network.Addr()))
 	}
 	return p.lastError
 }
@@ -38,7 +39,7 @@ func (p *peerConn) downReason() string {
 // Peers match on it, so it is part of the protocol.
 const OwnDataText = "cannot be added, because it has data of its own"
 
-// IsNonMemberRejection reports whether a result of LastError says only that one server does not list the other.
+// IsNonMemberRejection reports whether the text of LastError says only that one server does not list the other.
 func IsNonMemberRejection(why string) bool {
 	return strings.Contains(why, nonMemberErrorText) && !strings.Contains(why, OwnDataText)
 }
@@ -46,26 +47,31 @@ func IsNonMemberRejection(why string) bool {
 // maxErrorLength bounds the length of a stored link error, since its text may come from the peer.
 const maxErrorLength = 600
 
-// setLastError records, as a single line, why the link is down; "" clears it.
-func (p *peerConn) setLastError(why string) {
+// setLastError records, as a single line, why the link is down; the zero Reason clears it.
+func (p *peerConn) setLastError(why health.Reason) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lastError = shortLine(why)
+	p.lastError = shortReason(why)
 	p.lastErrorIsDial = false
-	if why == "" {
+	if why.Text == "" {
 		p.dialBack = dialBack{}
 	}
 }
 
 // setDialError is like setLastError for a failed dial.
 func (p *peerConn) setDialError(err error) {
-	why := shortLine(p.dialError(err))
+	why := shortReason(p.dialError(err))
 	failure := shortLine(p.network.address(p.peer) + " (" + dialCause(err) + ")")
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastError = why
 	p.lastErrorIsDial = true
 	p.dialFailure = failure
+}
+
+func shortReason(why health.Reason) health.Reason {
+	why.Text = shortLine(why.Text)
+	return why
 }
 
 func shortLine(text string) string {
@@ -77,29 +83,39 @@ func shortLine(text string) string {
 }
 
 // dialError describes a failed dial for operators.
-func (p *peerConn) dialError(err error) string {
+func (p *peerConn) dialError(err error) health.Reason {
 	if lost := p.network.port.LostBindAddress(); lost != "" { // no peer can connect back, whatever else is wrong
-		return reason.PeerUnreachable.Format(p.peer, "this machine no longer has "+lost+", on which this server listens; "+
+		return reason.PeerUnreachable.New(p.peer, "this machine no longer has "+lost+", on which this server listens; "+
 			"give the machine that address again, or correct the membership and restart this server")
 	}
 	if p.network.o.SelfManaged {
-		return p.describeDialFailure(err) + "; if it has moved, correct ensemble.servers"
+		moved := health.NewMessage("peer_moved", "if it has moved, correct ensemble.servers")
+		return p.describeDialFailure(err).Append("; ", health.Reason{Text: moved.Text}.WithMessages(moved))
 	}
 	return p.describeDialFailure(err)
 }
 
-func (p *peerConn) describeDialFailure(err error) string {
+func (p *peerConn) describeDialFailure(err error) health.Reason {
 	address := p.network.address(p.peer)
 	var name *net.DNSError
 	switch {
 	case errors.As(err, &name):
-		return reason.PeerUnresolved.Format(p.peer, name.Name)
+		return reason.PeerUnresolved.New(p.peer, name.Name)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return reason.PeerDown.Format(p.peer, address)
+		return reason.PeerDown.New(p.peer, address)
 	case isUnanswered(err):
-		return reason.PeerTimeout.Format(p.peer, address)
+		return reason.PeerTimeout.New(p.peer, address)
 	}
-	return reason.PeerUnreachable.Format(p.peer, quorumport.ErrorWithoutPorts(err))
+	why := reason.PeerUnreachable.New(p.peer, errors.New(quorumport.ErrorWithoutPorts(err)))
+	switch {
+	case errors.Is(err, quorumport.ErrHandshakeTimeout):
+		return why.WithMessages(health.NewMessage("peer_handshake_timeout",
+			"server %v: the handshake timed out; check for a stalled server, packet loss or an MTU mismatch", p.peer))
+	case quorumport.IsClosedByPeer(err):
+		return why.WithMessages(health.NewMessage("peer_closed", "server %v: the connection is closed during the handshake; "+
+			"check that the server runs, lists this one, and has the same quorum secret or TLS settings", p.peer))
+	}
+	return why
 }
 
 // dialCause returns the cause of a failed dial, without a remedy.

@@ -27,7 +27,7 @@ func TestDialError_DistinguishesCauses(t *testing.T) {
 		{quorumport.ErrRTTTooHigh, reason.PeerTimeout.Format(2, "zk2:2888")},
 		{errors.New("tls: bad certificate"), reason.PeerUnreachable.Format(2, "tls: bad certificate")},
 	} {
-		if got := p.dialError(c.err); got != c.want {
+		if got := p.dialError(c.err).Text; got != c.want {
 			t.Errorf("%v: got %s, want %v", c.err, got, c.want)
 		}
 	}

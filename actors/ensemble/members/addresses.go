@@ -99,14 +99,14 @@ func (b *addressBook) SetNonMemberAddress(id wire.ServerID, address string) {
 }
 
 // UnreachableReason implements peer.Ensemble.
-func (b *addressBook) UnreachableReason(id wire.ServerID) string {
+func (b *addressBook) UnreachableReason(id wire.ServerID) health.Reason {
 	active := b.view.active.Load()
 	if active.Quorum.IsVoter(id) && !active.Lists(id) {
-		return reason.PeerUnreachable.Format(id, "this server does not dial it, because no server.N line here or on a linked member has its address")
+		return reason.PeerUnreachable.New(id, "this server does not dial it, because no server.N line here or on a linked member has its address")
 	}
 	why := b.o.Network.LastError(id)
-	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
-		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
+	if s, _ := active.Server(id); why.Text != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
+		return reason.PeerUnreachable.New(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
 			"put its real address into the line server.%d of this server's configuration, and restart this server", s.QuorumAddress(), id))
 	}
 	return why

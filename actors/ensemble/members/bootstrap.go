@@ -177,11 +177,11 @@ func (b *bootstrapRun) reportWaitReason(w bootstrap.Wait) {
 func explainWait(w bootstrap.Wait, size int) health.Reason {
 	switch who := strings.Join(w.Addresses, ", "); w.Cause {
 	case bootstrap.DiscoveryFailed:
-		return reason.DiscoveryFailed.New(w.Detail)
+		return reason.DiscoveryFailed.New(errors.New(w.Detail))
 	case bootstrap.OwnAddressUnknown:
 		return reason.OwnAddressUnknown.New()
 	case bootstrap.PeersUnreachable:
-		return reason.BootstrapWaiting.New(w.Count, who, w.Detail)
+		return reason.BootstrapWaiting.New(w.Count, who, errors.New(w.Detail))
 	case bootstrap.UnexpectedServerCount:
 		return reason.EnsembleSizeMismatch.New(size, fmt.Sprint("discovery finds ", w.Count))
 	case bootstrap.EnsembleSizeMismatch:

@@ -36,7 +36,7 @@ type Ensemble interface {
 	// SetNonMemberAddress sets the address of a server that is not in the membership.
 	SetNonMemberAddress(id wire.ServerID, address string)
 	// UnreachableReason returns why a server is unreachable and how to fix it, or "" if the cause is unknown.
-	UnreachableReason(wire.ServerID) string
+	UnreachableReason(wire.ServerID) health.Reason
 	// ChangedIDs says which machines had other ids before this start, or returns "".
 	ChangedIDs() string
 	// ChangedIDsAt returns the ChangedIDs of a linked peer, as of the handshake.

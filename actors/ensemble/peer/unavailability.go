@@ -106,7 +106,7 @@ func (p *Peer) describeUnlinked(id wire.ServerID) explain.Peer {
 	}
 	failure := p.o.Ensemble.UnreachableReason(id)
 	return explain.Peer{Conflict: p.o.Ensemble.DataConflict(id), LinkFailure: failure,
-		RejectsNonMember: link.IsNonMemberRejection(failure), ServesWithoutServer: p.servesWithoutThisServer[id]}
+		RejectsNonMember: link.IsNonMemberRejection(failure.Text), ServesWithoutServer: p.servesWithoutThisServer[id]}
 }
 
 // changedIDs says which machines had other ids, or returns "". An empty server has no record of that, so it quotes a peer.

@@ -57,8 +57,8 @@ func (e unreachableEnsemble) DataConflict(id wire.ServerID) health.Reason { retu
 func (unreachableEnsemble) LocalState() node.LocalState { return node.LocalState{} }
 
 // UnreachableReason implements Ensemble.
-func (unreachableEnsemble) UnreachableReason(id wire.ServerID) string {
-	return reason.PeerDown.Format(id, "a:1")
+func (unreachableEnsemble) UnreachableReason(id wire.ServerID) health.Reason {
+	return reason.PeerDown.New(id, "a:1")
 }
 
 // TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, once they have

@@ -251,7 +251,7 @@ func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault,
 	failed := w.probeError.Load()
 	switch {
 	case c.Lost != nil:
-		return peermsg.DiskLost, reason.DiskLost.New(c.Lost, next)
+		return peermsg.DiskLost, reason.DiskLost.New(c.Lost.Error(), next)
 	case stall > stallTimeout:
 		return peermsg.DiskStalled, reason.DiskStalled.New(w.stalledDir(), stall.Round(time.Second))
 	case failed != nil && *failed != nil:

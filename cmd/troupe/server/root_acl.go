@@ -53,7 +53,7 @@ func (p *Process) restrictRootACL(ctx context.Context, cfg *config.Config, s *ac
 			}
 			if ctx.Err() == nil && err.Error() != lastError {
 				lastError = err.Error()
-				published.SetRootACLPending(reason.RootACLPending.New(lastError))
+				published.SetRootACLPending(reason.RootACLPending.New(err))
 				p.log.Warn().Str("code", "root_acl_pending").Err(err).Msg("cannot restrict the root ACL yet, so no client is admitted; retrying")
 			}
 			select {

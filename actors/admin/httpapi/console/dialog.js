@@ -38,7 +38,7 @@ export function openDialog({ title, about, notes = [], fields = [], action, dang
     element('p', null, ...(about ? [stored(about)] : [])),
     ...notes.filter(Boolean).map((text) => element('p', null, text)),
     ...fields,
-    element('div', { class: 'footer' }, question, failure, element('div', { class: 'choice' }, cancel, confirm)));
+    element('div', { class: 'footer' }, hasDraft ? question : '', failure, element('div', { class: 'choice' }, cancel, confirm)));
   function focusFirst() {
     const firstField = /** @type {HTMLElement | null} */ (form.querySelector('select, input, textarea'));
     (firstField ?? (dangerous ? cancel : confirm)).focus();
