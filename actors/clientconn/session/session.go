@@ -173,6 +173,9 @@ func (s *Session) Receive(c actor.Context) {
 	case *responder.ConnectResult:
 		do = s.conn.OnSessionVerified(m, do)
 	case *responder.Attached:
+		if s.createsSession && hasHungUp(s.in.raw) { // the reader may notice too late that nobody will learn of the session
+			s.performActions(c, s.conn.OnClientClosed(nil))
+		}
 		s.performActions(c, s.conn.AttachSession(m, nil))
 		do = s.conn.OnConnectAnswered(time.Now(), do)
 	case *responder.Ended:
