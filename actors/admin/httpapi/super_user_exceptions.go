@@ -30,3 +30,10 @@ func withOtherWay(r *http.Request) *http.Request {
 }
 
 func hasOtherWay(r *http.Request) bool { return r.Context().Value(otherWayKey{}) != nil }
+
+// repeatsKeeperWords reports whether a command does what a Keeper configuration lets anybody do with four-letter words.
+func (s *backend) repeatsKeeperWords(command string) bool {
+	f := s.o.Info
+	mayYield := f.Config.Keeper.File && f.IsWhitelisted("ydld")
+	return mayYield && (command == "handover" || command == "transfer_leadership" && f.IsWhitelisted("rqld"))
+}
