@@ -173,7 +173,8 @@ func (t *Target) adminOf(m health.Member) (*remote.AdminClient, error) {
 			"the admin server of server %d is disabled, or listens on loopback only: run the command on the machine of a member that runs, for example through ssh", m.ID)
 	}
 	if m.Host == health.Hidden {
-		return nil, output.Errorf(output.Unreachable, "the servers do not tell the address of server %d, because they require authentication: add it to --server", m.ID)
+		return nil, output.Errorf(output.Unreachable,
+			"the servers do not tell the address of server %d, because they require authentication: add it to --server", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())

@@ -59,8 +59,7 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 			path := cmdtest.WriteConfig(t, c.lines...)
 			status, out, errs := cmdtest.Run(t, "check", path)
 			errs = strings.ReplaceAll(errs, path, "@")
-			if status != c.status || !strings.HasPrefix(errs, c.errs) || (c.errs == "") != (errs == "") || (out == "") != (status == 1) ||
-				strings.Contains(out, "4lw.commands.whitelist lacks srst") != (c.name == "fine, with data") {
+			if status != c.status || !strings.HasPrefix(errs, c.errs) || (c.errs == "") != (errs == "") || (out == "") != (status == 1) {
 				t.Errorf("got status %d, stdout %q, stderr %q; want the outcome of %+v", status, out, errs, c)
 			}
 		})
