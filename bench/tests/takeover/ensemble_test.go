@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -361,12 +362,28 @@ func TestEnsemble_SwapDoesNotWaitForAServerThatRunsZooKeeper(t *testing.T) {
 		c.sites[i].config = append(slices.Clone(c.sites[i].config), "initLimit=10000")
 		c.startWithoutWaiting(servers.Troupe, i)
 	}
+	c.put(first, "/before")
 	swap(first)
 	c.put(second, "/between")
+	guest := c.sites[last].dial(client.Options{SessionTimeout: 40 * time.Second})
+	require.NoError(t, c.sites[second].Signal(syscall.SIGSTOP))
+	told := make(chan error, 1)
+	go func() {
+		_, err := guest.Create(c.Context(), "/tail", nil, wire.OpenACL, wire.ModePersistent)
+		told <- err
+	}()
+	wait.Until(t, "the leader logs a write that has no quorum", func() bool { return c.sites[last].logged("/tail") })
 	swap(second)
 	c.serve(first, second)
 	c.put(first, "/after")
 	swap(last)
 	c.serve(last)
-	c.has(last, "/between", "/after")
+	c.has(last, "/before", "/between", "/after")
+	if err := <-told; err == nil {
+		t.Fatal("the write was acknowledged without a quorum")
+	}
+	wait.Within(t, waitTimeout, "the health only warns of that write", func() bool {
+		out, err := exec.Command(servertest.TroupeBinary(t), "ensemble", "health", filepath.Join(c.sites[last].dir, "zoo.cfg")).CombinedOutput()
+		return err == nil && strings.Contains(string(out), "may have data that the ensemble lacks")
+	})
 }
