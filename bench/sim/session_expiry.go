@@ -48,7 +48,8 @@ func (w *world) checkOverdue(n *node) {
 			continue
 		}
 		n.silentTicks[id]++
-		whole := l.granted[n.slot] + sessions.TimeoutSlack(l.granted[n.slot])
+		longest := max(l.granted[n.slot], l.timeout) // a reported timeout counts only after a touch
+		whole := longest + sessions.TimeoutSlack(longest)
 		if time.Duration(n.silentTicks[id])*tickInterval > 2*whole+time.Second {
 			w.fail(SessionSemantics, "%v has not expired a session with timeout %v after %d ticks without a heartbeat: session %v", n, l.granted[n.slot],
 				n.silentTicks[id], id)

@@ -76,7 +76,7 @@ func (t *Table) inherit(d *Deadlines, outage, now time.Duration) {
 	for _, s := range d.sessions {
 		if t.tracker.Has(s.id) {
 			t.restartTimeout(s.id, s.client.timeoutMillis, now)
-			t.attachments[s.id] = attachment{clientState: s.client}
+			t.attachments[s.id] = attachment{clientState: s.client, longestMillis: t.attachments[s.id].longestMillis}
 			t.generations[s.id] = s.generation
 			t.tracker.Continue(s.id, s.remainder, d.sinceTick+outage, now)
 		}

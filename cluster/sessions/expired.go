@@ -11,8 +11,9 @@ import (
 // attachment is what a Table keeps of a session's last connection.
 type attachment struct {
 	clientState
-	server wire.ServerID // of the last connection; 0 if unknown
-	join   peermsg.JoinAttemptID
+	longestMillis int32         // the longest timeout that the session has had
+	server        wire.ServerID // of the last connection; 0 if unknown
+	join          peermsg.JoinAttemptID
 	// isSole is set if every older connection is closed, or will be by a record that has been proposed.
 	isSole bool
 }

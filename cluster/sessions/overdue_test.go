@@ -91,6 +91,17 @@ func TestOverdue_ASessionExpiresOnlyWhenNoLibraryCanBelieveInIt(t *testing.T) {
 	}
 }
 
+func TestLeader_NeverShortensTheLoggedTimeout(t *testing.T) {
+	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
+	for _, timeout := range []int32{9000, 6000} {
+		ask := &peermsg.OpenSessionRequest{Session: 7, Timeout: timeout, Password: []byte("secret")}
+		effects := l.OnLeaderVerified(&PendingRequest{from: 1, openRequest: ask}, 0, 0, nil)
+		if got := effects[len(effects)-1].(Propose).Requests[0].Request.(*wire.CreateSession).Timeout; got != 9000 {
+			t.Errorf("a request for %d ms logs %d ms, want 9000", timeout, got)
+		}
+	}
+}
+
 func TestLeader_LogsALongerTimeoutOnlyForALiveSession(t *testing.T) {
 	for id, isLive := range map[wire.SessionID]bool{7: true, 8: false} {
 		l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})

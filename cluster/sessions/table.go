@@ -68,7 +68,8 @@ func (t *Table) EnterEpoch(e wire.Epoch) {
 
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	t.restartTimeout(id, ms, now)
-	t.attachments[id] = attachment{clientState: clientState{timeoutMillis: ms, host: wire.Nobody}}
+	t.attachments[id] = attachment{clientState: clientState{timeoutMillis: ms, host: wire.Nobody},
+		longestMillis: max(ms, t.attachments[id].longestMillis)}
 }
 
 func (t *Table) restartTimeout(id wire.SessionID, ms int32, now time.Duration) {
@@ -93,7 +94,9 @@ func (t *Table) RegisterConnection(a peermsg.AttachedSession, now time.Duration)
 		longest := max(a.Timeout, t.attachments[a.Session].timeoutMillis)
 		t.track(a.Session, longest, now)
 		if a.Timeout < longest {
-			t.attachments[a.Session] = attachment{clientState: clientState{timeoutMillis: longest, reportedMillis: a.Timeout, host: wire.Nobody}}
+			reported := t.attachments[a.Session]
+			reported.reportedMillis = a.Timeout
+			t.attachments[a.Session] = reported
 		}
 	}
 	return a.Generation, true
