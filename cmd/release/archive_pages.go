@@ -22,11 +22,8 @@ func pathInArchive(source string) string {
 
 // pages adds the README, the manual, and every file that their links lead to, and adapts the links to the archive's layout.
 func (r *release) pages(t *tree, name string) error {
-	sources := []string{"README.md"}
-	for _, pattern := range []string{"*.md", "*/*.md"} {
-		found, _ := fs.Glob(os.DirFS(r.root), manualDir+pattern) // cannot fail: the patterns are valid
-		sources = append(sources, found...)
-	}
+	sources, _ := fs.Glob(os.DirFS(r.root), manualDir+"*.md") // cannot fail: the pattern is valid
+	sources = append(sources, "README.md")
 	for i := 0; i < len(sources); i++ { // sources grows
 		content, err := os.ReadFile(filepath.Join(r.root, sources[i]))
 		if err != nil {

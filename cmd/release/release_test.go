@@ -101,7 +101,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 		}
 	}
 	pages, _ := filepath.Glob(filepath.Join(home, "doc", "*.md")) // cannot fail: the glob pattern is valid
-	pages = append(pages, filepath.Join(home, "doc", "contributing", "testing.md"))
+	pages = append(pages, filepath.Join(home, "doc", ".github", "contributing", "testing.md"))
 	shown := 0
 	for _, page := range append(pages, filepath.Join(home, "README.md")) {
 		text, err := os.ReadFile(page)

@@ -39,7 +39,7 @@ func functionsOf(t *testing.T, path string) map[string]string {
 
 // Each step's functions must be in the files that it names, and use the identifiers that it quotes.
 func TestArchitecture_TrailsMatchTheCode(t *testing.T) {
-	page, err := os.ReadFile("contributing/architecture.md")
+	page, err := os.ReadFile("../../../.github/contributing/architecture.md")
 	require.NoError(t, err)
 	for _, heading := range []string{"The write path", "A failover"} {
 		_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")

@@ -33,6 +33,24 @@ func sources(t *testing.T, folders ...string) string {
 	return regexp.MustCompile(`" \+\s*"`).ReplaceAllString(b.String(), "")
 }
 
+// pagesAndContributorGuides returns the texts of the manual and of the guides in .github, by file name.
+func pagesAndContributorGuides(t *testing.T) map[string]string {
+	t.Helper()
+	guides, _ := filepath.Glob("../../../.github/contributing/*.md") // fails only for a bad pattern
+	texts := make(map[string]string)
+	for _, file := range guides {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts[file] = string(text)
+	}
+	for _, p := range Pages {
+		texts[p.File()] = p.Text()
+	}
+	return texts
+}
+
 // textUnder returns the text of a page under a second-level heading.
 func textUnder(t *testing.T, page, heading string) string {
 	t.Helper()
@@ -114,11 +132,10 @@ func TestMessages_ReferOnlyToExistingManualPages(t *testing.T) {
 func TestPages_ShowOnlyCommandsThatExist(t *testing.T) {
 	registered := sources(t, "cmd/troupe", "bench/chaos", "bench/command")
 	shown := regexp.MustCompile(`(?m)^ *(?:\./)?troupe ([a-z-]+)`)
-	for _, p := range Pages {
-		text := p.Text()
+	for file, text := range pagesAndContributorGuides(t) {
 		for _, m := range shown.FindAllStringSubmatch(text, -1) {
 			if !regexp.MustCompile(`Use:\s+"` + m[1] + `\b`).MatchString(registered) {
-				t.Errorf("%s shows troupe %s, which is not a command", p.Name, m[1])
+				t.Errorf("%s shows troupe %s, which is not a command", file, m[1])
 			}
 		}
 	}
@@ -134,8 +151,8 @@ var private = []string{"TROUPE_FAULTS", "TROUPE_HOSTILE_DISCARD", "TROUPE_HOSTIL
 func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
 	names := regexp.MustCompile(`TROUPE_[A-Z_]*[A-Z]`)
 	listed, read := map[string]bool{}, map[string]bool{}
-	for _, p := range Pages {
-		for _, name := range names.FindAllString(p.Text(), -1) {
+	for _, text := range pagesAndContributorGuides(t) {
+		for _, name := range names.FindAllString(text, -1) {
 			listed[name] = true
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-//go:embed *.md contributing/*.md
+//go:embed *.md
 var files embed.FS
 
 // Group is a part of the manual.
@@ -22,12 +22,9 @@ const (
 	Operations      Group = "Operations"
 	Troubleshooting Group = "Troubleshooting"
 	Reference       Group = "Reference"
-
-	// Contributing pages are not part of the operator's manual: neither the table of contents nor Search includes them.
-	Contributing Group = "Contributing"
 )
 
-// ContentsPage is the name of the page that links to all pages for operators.
+// ContentsPage is the name of the page that links to all other pages.
 const ContentsPage = "contents"
 
 // Page is a page of the manual.
@@ -89,20 +86,10 @@ var Pages = []Page{
 	{Reference, "reliability", "guarantees and failure modes"},
 	{Reference, "performance", "benchmark results"},
 	{Reference, "changelog", "the changes in this release"},
-
-	{Contributing, "architecture", "packages, actors, the write path, design decisions"},
-	{Contributing, "extending", "how to add features and change formats"},
-	{Contributing, "testing", "what to run, and how to reproduce a failure"},
-	{Contributing, "optimizations", "each optimization and its measured gain"},
 }
 
 // File returns the path of the page's file, relative to this package.
-func (p Page) File() string {
-	if p.Group == Contributing {
-		return "contributing/" + p.Name + ".md"
-	}
-	return p.Name + ".md"
-}
+func (p Page) File() string { return p.Name + ".md" }
 
 // Text returns the page's Markdown source.
 func (p Page) Text() string {

@@ -18,14 +18,11 @@ import (
 var update = flag.Bool("update", false, "regenerate the configuration reference and the list of codes")
 
 func TestPages_MatchTheEmbeddedFiles(t *testing.T) {
-	var have, want []string
-	for _, pattern := range []string{"*.md", "*/*.md"} {
-		found, err := fs.Glob(files, pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		have = append(have, found...)
+	have, err := fs.Glob(files, "*")
+	if err != nil {
+		t.Fatal(err)
 	}
+	var want []string
 	for _, p := range Pages {
 		want = append(want, p.File())
 		if !strings.HasPrefix(p.Text(), "# ") {
@@ -55,7 +52,7 @@ var picture = regexp.MustCompile(`<img (src)="([^"]+)"`)
 func TestPages_HaveNoBrokenLinks(t *testing.T) {
 	top := filepath.Join("..", "..", "..")
 	var pages []string
-	for _, pattern := range []string{"README.md", "bench/*.md", "bench/*/*.md", ".github/*.md"} {
+	for _, pattern := range []string{"README.md", "bench/*.md", "bench/*/*.md", ".github/*.md", ".github/contributing/*.md"} {
 		found, err := filepath.Glob(filepath.Join(top, pattern))
 		if err != nil || len(found) == 0 {
 			t.Fatalf("%s matches %v, error %v; want some pages", pattern, found, err)
@@ -93,11 +90,11 @@ func TestPages_HaveNoBrokenLinks(t *testing.T) {
 	}
 }
 
-func TestContents_OmitsContributorPages(t *testing.T) {
+func TestContents_LinksToEveryPage(t *testing.T) {
 	text := pageNamed(t, ContentsPage).Text()
 	for _, p := range Pages[1:] {
-		if linked, want := strings.Contains(text, "("+p.File()), p.Group != Contributing; linked != want {
-			t.Errorf("the contents link to %s: %v, want %v", p.File(), linked, want)
+		if !strings.Contains(text, "("+p.File()) {
+			t.Errorf("the contents do not link to %s", p.File())
 		}
 	}
 }

@@ -99,9 +99,7 @@ var keywordsPattern = regexp.MustCompile(`^<!-- keywords: (.*) -->$`)
 
 var sections = sync.OnceValue(func() (all []*section) {
 	for _, p := range Pages {
-		if p.Group != Contributing {
-			all = append(all, splitSections(p)...)
-		}
+		all = append(all, splitSections(p)...)
 	}
 	return all
 })

@@ -60,13 +60,6 @@ func TestSearch_ExcerptHasTheQuery(t *testing.T) {
 	}
 }
 
-func TestSearch_OmitsContributorPages(t *testing.T) {
-	hits, _ := Search("simulator")
-	if len(hits) == 0 || slices.ContainsFunc(hits, func(h SearchHit) bool { return h.Page.Group == Contributing }) {
-		t.Errorf("hits = %+v, want some, and none of a contributor page", hits)
-	}
-}
-
 func TestSearch_ReportsUnknownWords(t *testing.T) {
 	for query, want := range map[string]string{"disk xyzzy": "xyzzy", "": "", "the": "", "!?": ""} {
 		if _, unknown := Search(query); strings.Join(unknown, " ") != want {
