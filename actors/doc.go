@@ -37,9 +37,9 @@
 // session's reader needs credits to submit requests, and the leader
 // has a flow-control window for each learner.
 //
-// When the leader is lost, clients stay connected. Their sessions ask the tree how many
-// requests have been answered, and queue new ones until there is a leader again. A connection
-// with an unanswered write is closed, since the outcome of that write is unknown.
+// When the leader is lost, clients stay connected, and the server keeps each write until it is
+// answered. Once there is a leader again, the server finds out which writes were committed, and
+// submits the others again, so that each is applied exactly once.
 //
 // Each actor's package has its messages in one place, declared by the receiver
 // for commands and by the emitter for events, so imports run along the write

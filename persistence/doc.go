@@ -73,4 +73,6 @@
 // and in full segments before the last checkpoint. Losing the last records of the snapshot's manifest only selects an
 // earlier checkpoint, and losing the last record of a segment's manifest loses nothing. A damaged high watermark and a
 // missing file "voters" are rewritten. bench/tests/damage applies each kind of fault to each kind of file.
+//
+// A server's scrub reads at up to 4 MiB/s, and first runs one minute after startup.
 package persistence

@@ -62,7 +62,7 @@ at most --max-data below one new znode, which it deletes at the end, also after 
 error or a signal. It reduces the default keys and shapes to fit. Without that flag,
 a larger load that your own flags ask for gets a warning. The command counts errors,
 and goes on after a failover. It exits with 1 after an outage, which means that
-no server in --connect answered. See 'troupe help benchmarking'.`
+no server in --connect answered. See 'troupe help performance'.`
 
 // classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
 const classPathFlag = "classpath"

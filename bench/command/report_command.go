@@ -15,7 +15,7 @@ const reportHelp = `Combine the results of sweeps, such as one for each size of 
   troupe bench sweep --quick --connect a,b,c,d,e --json 5.json
   troupe bench report 3.json 5.json --html sweep.html
 
-The sweeps must have the same load, and different sizes. See 'troupe help benchmarking'.`
+The sweeps must have the same load, and different sizes. See 'troupe help performance'.`
 
 // newReport is the command "troupe bench report".
 func newReport() *cobra.Command {

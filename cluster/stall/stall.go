@@ -16,6 +16,9 @@
 // session from expiring under a connected client is its sessions.Lease; disconnecting sooner lets the session survive.
 //
 // The package does no I/O, reads no clock and starts no goroutine.
+//
+// The timeout is 2 s, or two peerTimeouts if that is longer. On a busy server it grows to as much as 8 s, because the actor may
+// only be waiting for a CPU. A disk counts as stalled once a write has hung for 5 s.
 package stall
 
 import "time"

@@ -81,7 +81,7 @@ func testComposeFile(u *dockerUser) {
 
 // checkPrintedSweep runs the manual's loop over ensemble sizes, with shorter runs.
 func checkPrintedSweep(u *dockerUser) {
-	loop := strings.Replace(u.printedIn("benchmarking.md", "docker compose"), "--quick", "--quick --warm 0 --seconds 0.1 --rounds 1", 1)
+	loop := strings.Replace(u.printedIn("performance.md", "docker compose"), "--quick", "--quick --warm 0 --seconds 0.1 --rounds 1", 1)
 	u.run(loop, "| 3 servers | 1 |", "| 5 servers | 2 |")
 	u.run("cat sweep.html", "<svg", "<td>3 servers", "<td>5 servers")
 	u.run("! docker compose exec zoo1 zkCli.sh ls / | grep bench-")

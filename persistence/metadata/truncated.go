@@ -12,8 +12,8 @@ import (
 )
 
 // TruncatedFile has the latest records that the server has dropped without knowing them to be committed, as one line of JSON
-// each. Only operators read it: after a second fault, such a record may be the last copy of an acknowledged write. Releases
-// up to 0.11.0 ignore the file.
+// each, between a header line and a checksum line. Of a tail that exceeds maxTruncatedBytes, it has only the beginning. Only
+// operators read it: after a second fault, such a record may be the last copy of an acknowledged write.
 var TruncatedFile = File{Name: "truncated", description: "the records that were dropped as uncommitted"}
 
 // maxTruncatedBytes bounds TruncatedFile.

@@ -45,7 +45,6 @@ var Pages = []Page{
 	{GettingStarted, "docker", "the container image: variables, volumes, start scripts, Bitnami"},
 	{GettingStarted, "production", "deploy three servers with mTLS, SASL, systemd, backups and alerts"},
 	{GettingStarted, "checklist", "production checklist, sizing and performance tuning"},
-	{GettingStarted, "benchmarking", "how many servers? Measure throughput by ensemble size"},
 
 	{Migration, "migration", "start on the data of Apache ZooKeeper, and roll back"},
 	{Migration, "live-migration", "replace a running ZooKeeper ensemble, and keep its sessions"},
@@ -84,7 +83,7 @@ var Pages = []Page{
 	{Reference, "testservers", "in-memory servers for application tests"},
 	{Reference, "chaos", "test the servers or your own application under faults"},
 	{Reference, "reliability", "guarantees and failure modes"},
-	{Reference, "performance", "benchmark results"},
+	{Reference, "performance", "benchmark results, and how to benchmark your own ensemble"},
 	{Reference, "changelog", "the changes in this release"},
 }
 

@@ -19,6 +19,7 @@ func TestSearch_RanksTheRightSectionInTheTopThree(t *testing.T) {
 		"performance tuning":     "Performance tuning",
 		"how do I add a node":    "Add a server",
 		"remove server":          "Remove a server",
+		"cloned machine":         "Cloned disks and machines",
 		"memory full":            "Out of memory",
 		"disk full":              "The disk is full",
 		"lost quorum":            "A majority has lost its data",
