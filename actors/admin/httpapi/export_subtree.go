@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -40,6 +41,9 @@ func (s *backend) export(q *commandRequest, o *orderedObject) {
 	znodes, err := s.readSubtree(q, root)
 	if err != nil {
 		q.fail(o, errorStatus(err), err.Error())
+		if refused, is := errors.AsType[*statusError](err); is && refused.hiddenPath != "" {
+			o.put("hidden_path", refused.hiddenPath)
+		}
 		return
 	}
 	slices.SortFunc(znodes, func(a, b exportedZnode) int { return strings.Compare(a.sortKey, b.sortKey) })
@@ -79,7 +83,7 @@ func (s *backend) readSubtree(q *commandRequest, root string) (znodes []exported
 			case found.Code != wire.OK:
 				return nil, readRefusal(found.Code, path)
 			case found.Permissions&wire.PermAdmin == 0 && !slices.Equal(found.ACL, znode.MaskACL(found.ACL)):
-				return nil, refusal(http.StatusForbidden, "Not authorized to read the password hashes in the ACL of "+path)
+				return nil, &statusError{status: http.StatusForbidden, why: "Not authorized to read the password hashes in the ACL of " + path, hiddenPath: path}
 			}
 			text.Reset()
 			writeExportedZnode(&text, path, found)

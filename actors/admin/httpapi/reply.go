@@ -12,13 +12,14 @@ import (
 
 // statusError is a command's error with its HTTP status.
 type statusError struct {
-	status int
-	why    string
+	status     int
+	why        string
+	hiddenPath string // the znode that an ACL hides, if that is the cause
 }
 
 func (e *statusError) Error() string { return e.why }
 
-func refusal(status int, why string) error { return &statusError{status, why} }
+func refusal(status int, why string) error { return &statusError{status: status, why: why} }
 
 // errorStatus returns the HTTP status of a command's error. An error without one comes from a part of the server that
 // has not answered.

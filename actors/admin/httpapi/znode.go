@@ -49,7 +49,7 @@ func readRefusal(code wire.ErrorCode, path string) error {
 	if code == wire.NoNode {
 		return refusal(http.StatusNotFound, "there is no znode "+path)
 	}
-	return refusal(http.StatusForbidden, "Not authorized to read "+path)
+	return &statusError{status: http.StatusForbidden, why: "Not authorized to read " + path, hiddenPath: path}
 }
 
 // znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read

@@ -22,7 +22,7 @@ function show() {
   current = next;
   const lost = document.activeElement.closest('main section') && !byID(`${current}-page`).contains(document.activeElement);
   for (const page of Object.keys(pages)) byID(`${page}-page`).hidden = page !== current;
-  for (const link of document.querySelectorAll('nav a')) {
+  for (const link of document.querySelectorAll('header nav a')) {
     if (link.hash === `#${current}`) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }

@@ -11,12 +11,14 @@ export class Refused extends Error {
   /**
    * @param {number} status
    * @param {string} [reason] the code that the console's own routes send
+   * @param {string} [path] the znode that an ACL hides
    */
-  constructor(status, reason = '') {
+  constructor(status, reason = '', path = '') {
     const word = [`why ${reason}`, `why status ${status}`].find((w) => say(w) !== w) ?? 'why away';
     super(/^-\d+$/.test(reason) && word !== `why ${reason}` ? say('refused', reason) : say(word));
     this.status = status;
     this.reason = reason;
+    this.path = path;
   }
 }
 
@@ -117,7 +119,7 @@ export async function readJSON(response) {
     throw isFromProxy ? new NoAnswer() : new Refused(response.status);
   }
   const answer = parse(text);
-  if (answer.error) throw new Refused(response.status, answer.reason);
+  if (answer.error) throw new Refused(response.status, answer.reason, answer.hidden_path);
   return answer;
 }
 

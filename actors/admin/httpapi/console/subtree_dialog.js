@@ -218,7 +218,7 @@ class SubtreeDialog {
     /** @type {[string, number][]} */
     const already = totals.already ? [['already', totals.already]] : [];
     if (this.step === 'asking') {
-      return [['found', totals.found], [`planned ${action}`, totals.pending], ...already, ['ephemeral', totals.ephemeral], [`may not ${action}`, kept]];
+      return [['found', totals.found], [`planned ${action}`, totals.pending], ['ephemeral', totals.ephemeral], ...already, [`may not ${action}`, kept]];
     }
     if (this.latest.phase !== 'changing') return this.latest.end ? [] : [['so far', totals.found]];
     /** @type {[string, number][]} */

@@ -115,6 +115,7 @@ async function exportSubtree(path) {
   /** @param {Response} response */
   const read = (response) => (response.ok && !response.headers.get('Content-Type')?.includes('json') ? response.text() : readJSON(response));
   return exchange(await currentUser() ? route : commandURL(route), { headers: await authorization() }, read).catch((e) => {
+    if (e instanceof Refused && e.path) throw new Error(say('exportUnreadable', e.path));
     throw e instanceof Refused && e.status === 413 ? new Error(say('exportTooLarge')) : e;
   });
 }
