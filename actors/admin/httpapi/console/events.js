@@ -54,8 +54,8 @@ export function eventRows(events) {
 function describe(e) {
   const word = `event ${e.code}`;
   let text = say(word, e.server, e.code === 'sessions_expired' ? number(e.count) : e.epoch, e.detail, say(e.reported_by.length > 1 ? 'reporters' : 'reporter', e.reported_by.join(', ')));
-  const quotesError = e.code === 'member_disconnected' || e.cause === 'leader_unreachable' || e.cause === 'other'; // 'troupe events' has it
-  let detail = e.detail && !quotesError && !e.messages && !text.includes(e.detail) && e.detail;
+  const quotesError = ['member_disconnected', 'server_unavailable'].includes(e.code) || ['leader_unreachable', 'other'].includes(e.cause); // 'troupe events' has it
+  let detail = e.detail && !quotesError && !text.includes(e.detail) && e.detail;
   if (text === word) { // a code of another release
     text = say(`event other ${e.kind}`, e.server);
     detail ||= e.code;

@@ -44,6 +44,7 @@ export class Feed {
 
   /** start asks at once, and then repeatedly. The answer to an earlier question is dropped. */
   start() {
+    if (!this.isRunning && server.hasLeader && !server.isSilent) this.failure = ''; // it is from an earlier visit
     this.stop();
     this.isRunning = true;
     return this.poll(this.generation);
