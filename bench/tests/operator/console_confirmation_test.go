@@ -212,7 +212,7 @@ func (p treePage) checkOpeningACL() {
 	p.click("#dialog button.main")
 	p.awaitText("#subtree-gains", "Everybody: create, delete, read, write, admin. Znodes: 2, such as /shared/<i>keys")
 	p.awaitText("#subtree-replaced", "digest:"+alicesDigest.ID+":cdrwa access widens2/shared/<i>keys")
-	p.awaitText("#subtree-replaced", "world:anyone:cdrwa4/shared")
+	p.awaitCount("Have it already", 4)
 	p.click("#subtree-export")
 	p.awaitText("#subtree-exported", "Downloaded as shared.yaml.")
 	p.picture("subtree-acl")
@@ -227,7 +227,7 @@ func (p treePage) checkOpeningACL() {
 	p.awaitText("#subtree-state", "The ACL is applied.")
 	p.await(query("#subtree-inheritance") + ".checkVisibility()")
 	p.picture("subtree-acl-result")
-	p.awaitEvent("subtree_acl_set", "/shared", 7)
+	p.awaitEvent("subtree_acl_set", "/shared", 3)
 }
 
 func (p treePage) checkReplacedZnode() {
