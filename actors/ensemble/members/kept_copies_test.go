@@ -48,8 +48,8 @@ func TestKeptCopies_AreWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 			require.NoError(t, l.syncKeptCopies())
 			report := health.Report{Members: []health.Member{{ID: 1}}}
 			report.AddKeptCopies(l.o.State.KeptCopies(), strings.Clone)
-			if (len(report.Warnings) > 0) != want || l.o.State.StatusText() != "" {
-				t.Errorf("%s: warnings = %q, status = %q; want a warning: %t, and no status", name, report.Warnings, l.o.State.StatusText(), want)
+			if (len(report.Problems) > 0) != want || l.o.State.StatusText() != "" {
+				t.Errorf("%s: warnings = %q, status = %q; want a warning: %t, and no status", name, report.Problems, l.o.State.StatusText(), want)
 			}
 			l.o.State.SetKeptCopies(nil)
 		}
