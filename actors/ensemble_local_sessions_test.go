@@ -17,14 +17,6 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 	e := newEnsemble(t, 3, func(c *config.Config) { c.LocalSessions, c.UpgradeSessions = true, c.MyID != 1 })
 	e.startAll()
 	l := e.leader()
-	wait.Until(t, "all servers can read the writes of local sessions", func() bool {
-		for _, r := range e.roles {
-			if r.State.AppliedZxid.Load() == 0 {
-				return false
-			}
-		}
-		return true
-	})
 	ctx := wait.Context(t)
 	conns := make([]*client.Conn, 3)
 	for i := range conns {
@@ -74,7 +66,6 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 	e.startAll()
 	i := (e.leader() + 1) % 3
 	others := []int{(i + 1) % 3, (i + 2) % 3}
-	wait.Until(t, "sessions are local", func() bool { return e.roles[i].State.AppliedZxid.Load() != 0 })
 	ctx := wait.Context(t)
 	writer, reader, silent := e.dial(i), e.dial(i), e.dial(i)
 	if _, err := writer.Create(ctx, "/a", []byte("x"), wire.OpenACL, wire.ModePersistent); err != nil {

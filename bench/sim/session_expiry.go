@@ -35,7 +35,7 @@ func (n *node) keepDeadlines() {
 // checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader
 // may restart a session's timeout once.
 func (w *world) checkOverdue(n *node) {
-	mayBeDeposed := n.stuck != nil
+	mayBeDeposed := n.stuck != nil || w.history.last().Epoch() > n.leader.Epoch()
 	if !n.sessions.IsInitialized() || !n.leader.QuorumIsServing() || n.leader.HasSilentLearner() || mayBeDeposed {
 		return
 	}

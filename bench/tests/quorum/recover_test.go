@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"errors"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/checks"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -71,6 +73,7 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 	r.expect(0, recoverDisk, 1, "still has a leader")
 	owner := r.session(1, waitTimeout)
 	require.NoError(t, r.creating("/lock", wire.ModeEphemeral)(owner.API))
+	l.end()
 	r.kill(1, 2)
 
 	r.copyDisk(1, 3)
@@ -95,9 +98,9 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 		t.Errorf("the lock's holder resumes its session: got %v, want %v", err, client.ErrSessionExpired)
 	}
 	require.NoError(t, r.creating("/lock", wire.ModeEphemeral)(r.session(4, waitTimeout).API))
-	l.awaitWrites(50)
-	l.end()
-	l.checkAckedWrites(r.wantEqualTrees(r.listed...))
+	for _, violation := range checks.CheckWrites(l.LogsAfterRestore(math.MaxInt64), r.wantEqualTrees(r.listed...)) { // all but the ephemerals
+		t.Error(violation)
+	}
 	r.awaitLog(3, `"may_have_lost_writes":false`)
 	r.stop(4)
 	r.expect(4, recoverDisk, 0, "nothing was changed")

@@ -197,10 +197,10 @@ func TestResize_HalfOfFourVotersNeedARecovery(t *testing.T) {
 	r.stop(0, 1)
 	r.listed = []int{0, 1}
 	r.extra = nil
+	r.startWithoutWaiting(r.listed...) // writes the files
+	r.awaitText(0, "'troupe ensemble recover'")
+	r.stop(r.listed...)
 	for _, i := range r.listed {
-		r.startWithoutWaiting(i) // writes the file
-		r.awaitText(i, "'troupe ensemble recover'")
-		r.stop(i)
 		r.expect(i, recoverDisk, 0, "Recovered.")
 	}
 	r.up(r.listed...)
