@@ -59,10 +59,9 @@ func (c *Client) WatchChanges(ctx context.Context, root string) iter.Seq2[[]Chan
 
 // readChanged returns those of the changed znodes that exist. If changed is nil, it watches and reads the whole subtree.
 func readChanged(ctx context.Context, conn *connection, root string, changed []string) (map[string]znodeState, error) {
-	type entry = treewalk.Entry[struct{}]
 	current := map[string]znodeState{}
 	var failure error
-	note := func(e *entry, reply client.Reply) {
+	note := func(e *treewalk.Entry[struct{}], reply client.Reply) {
 		body, err := reply.Body()
 		switch body := body.(type) {
 		case *wire.DataReply:
@@ -77,9 +76,9 @@ func readChanged(ctx context.Context, conn *connection, root string, changed []s
 			failure = err
 		}
 	}
-	read := func(batch []*entry) error {
+	read := func(batch []*treewalk.Entry[struct{}]) error {
 		// The replies come soon, and cancelling the wait would close the connection, which other watches share.
-		err := treewalk.Pipeline(context.WithoutCancel(ctx), conn.Conn, batch, func(e *entry) []wire.Request {
+		err := treewalk.Pipeline(context.WithoutCancel(ctx), conn.Conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request {
 			if changed != nil {
 				return []wire.Request{&wire.GetData{Path: e.Path}}
 			}
@@ -92,12 +91,12 @@ func readChanged(ctx context.Context, conn *connection, root string, changed []s
 		if err := conn.AddWatch(ctx, root, wire.WatchPersistentRecursive); err != nil {
 			return nil, err
 		}
-		return current, treewalk.Walk(&entry{Path: root}, batchSize, read, func(*entry) error { return nil })
+		return current, treewalk.Walk(&treewalk.Entry[struct{}]{Path: root}, batchSize, read, func(*treewalk.Entry[struct{}]) error { return nil })
 	}
 	for paths := range slices.Chunk(changed, batchSize) {
-		batch := make([]*entry, len(paths))
+		batch := make([]*treewalk.Entry[struct{}], len(paths))
 		for i, znode := range paths {
-			batch[i] = &entry{Path: znode}
+			batch[i] = &treewalk.Entry[struct{}]{Path: znode}
 		}
 		if err := read(batch); err != nil {
 			return nil, err

@@ -33,8 +33,6 @@ func setACL(c *invocation) error {
 // aclOutcome has the errors of one znode in a recursive setAcl.
 type aclOutcome struct{ list, set error }
 
-type aclEntry = treewalk.Entry[aclOutcome]
-
 // setSubtreeACL lists each znode before it sets the ACL, which may take the caller's access away, and if need be
 // afterwards, because the ACL may also grant it.
 func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) error {
@@ -45,10 +43,10 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 	if err != nil {
 		return zkCliError(err, path)
 	}
-	list := func(e *aclEntry) []wire.Request {
+	list := func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
 	}
-	onList := func(e *aclEntry, reply client.Reply) {
+	onList := func(e *treewalk.Entry[aclOutcome], reply client.Reply) {
 		var body wire.Body
 		body, e.Value.list = reply.Body()
 		if children, ok := body.(*wire.NamesStatReply); ok {
@@ -57,23 +55,23 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 			}
 		}
 	}
-	set := func(e *aclEntry) []wire.Request {
+	set := func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: acl, Version: version}}
 	}
-	read := func(batch []*aclEntry) error {
+	read := func(batch []*treewalk.Entry[aclOutcome]) error {
 		if err := treewalk.Pipeline(c.ctx, conn, batch, list, onList); err != nil {
 			return err
 		}
-		if err := treewalk.Pipeline(c.ctx, conn, batch, set, func(e *aclEntry, reply client.Reply) { e.Value.set = reply.Err() }); err != nil {
+		if err := treewalk.Pipeline(c.ctx, conn, batch, set, func(e *treewalk.Entry[aclOutcome], reply client.Reply) { e.Value.set = reply.Err() }); err != nil {
 			return err
 		}
-		unlisted := slices.DeleteFunc(slices.Clone(batch), func(e *aclEntry) bool { return !errors.Is(e.Value.list, wire.NoAuth) })
+		unlisted := slices.DeleteFunc(slices.Clone(batch), func(e *treewalk.Entry[aclOutcome]) bool { return !errors.Is(e.Value.list, wire.NoAuth) })
 		return treewalk.Pipeline(c.ctx, conn, unlisted, list, onList)
 	}
 	const batchSize = 500
 	refused := 0
 	var unlisted error
-	err = treewalk.Walk(&aclEntry{Path: path}, batchSize, read, func(e *aclEntry) error {
+	err = treewalk.Walk(&treewalk.Entry[aclOutcome]{Path: path}, batchSize, read, func(e *treewalk.Entry[aclOutcome]) error {
 		if e.Value.set != nil {
 			c.warn(fmt.Sprint(zkCliError(e.Value.set, e.Path)))
 			refused++

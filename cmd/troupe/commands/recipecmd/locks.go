@@ -100,7 +100,7 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 	// The client drops a connection that has stopped answering, so the walk needs no deadline.
 	r := &lockReader{ctx: cmd.Context(), conn: conn, children: map[string]childList{}, znodes: map[string]contenderZnode{}}
 	rows, taken := []contenderRow{}, make(map[string]bool)
-	err = treewalk.Walk(&lockEntry{Path: root}, lockBatchSize, r.readAhead, func(e *lockEntry) error {
+	err = treewalk.Walk(&treewalk.Entry[struct{}]{Path: root}, lockBatchSize, r.readAhead, func(e *treewalk.Entry[struct{}]) error {
 		defer delete(r.children, e.Path)
 		defer delete(r.znodes, e.Path)
 		if taken[e.Path] || taken[path.Dir(e.Path)] {

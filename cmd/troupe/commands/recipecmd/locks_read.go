@@ -34,13 +34,13 @@ type contenderZnode struct {
 	err  error
 }
 
-type lockEntry = treewalk.Entry[struct{}]
-
 // readAhead lists znodes, and reads the children that are named like contenders.
-func (r *lockReader) readAhead(batch []*lockEntry) error {
-	var contenders []*lockEntry
-	err := treewalk.Pipeline(r.ctx, r.conn, batch, func(e *lockEntry) []wire.Request { return []wire.Request{&wire.GetChildren{Path: e.Path}} },
-		func(e *lockEntry, reply client.Reply) {
+func (r *lockReader) readAhead(batch []*treewalk.Entry[struct{}]) error {
+	var contenders []*treewalk.Entry[struct{}]
+	err := treewalk.Pipeline(r.ctx, r.conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request {
+		return []wire.Request{&wire.GetChildren{Path: e.Path}}
+	},
+		func(e *treewalk.Entry[struct{}], reply client.Reply) {
 			body, err := reply.Body()
 			list := childList{err: err}
 			if children, ok := body.(*wire.NamesReply); ok {
@@ -54,8 +54,8 @@ func (r *lockReader) readAhead(batch []*lockEntry) error {
 			}
 		})
 	for some := range slices.Chunk(contenders, lockBatchSize) {
-		err = cmp.Or(err, treewalk.Pipeline(r.ctx, r.conn, some, func(e *lockEntry) []wire.Request { return []wire.Request{&wire.GetData{Path: e.Path}} },
-			func(e *lockEntry, reply client.Reply) {
+		err = cmp.Or(err, treewalk.Pipeline(r.ctx, r.conn, some, func(e *treewalk.Entry[struct{}]) []wire.Request { return []wire.Request{&wire.GetData{Path: e.Path}} },
+			func(e *treewalk.Entry[struct{}], reply client.Reply) {
 				body, err := reply.Body()
 				znode := contenderZnode{err: err}
 				if data, ok := body.(*wire.DataReply); ok {

@@ -42,16 +42,15 @@ func (m *mirrorCommand) isPublic(ctx context.Context) bool {
 		znode = path.Dir(znode)
 		_, _, err = conn.GetACL(ctx, znode)
 	}
-	type entry = treewalk.Entry[struct{}]
-	batch := []*entry{{Path: znode}}
+	batch := []*treewalk.Entry[struct{}]{{Path: znode}}
 	if m.instances {
 		for _, name := range names {
 			batch = append(batch, batch[0].AddChild(name))
 		}
 	}
 	public := err == nil
-	err = treewalk.Pipeline(ctx, conn, batch, func(e *entry) []wire.Request { return []wire.Request{&wire.GetACL{Path: e.Path}} },
-		func(e *entry, reply client.Reply) {
+	err = treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request { return []wire.Request{&wire.GetACL{Path: e.Path}} },
+		func(e *treewalk.Entry[struct{}], reply client.Reply) {
 			body, err := reply.Body()
 			acl, ok := body.(*wire.ACLReply)
 			hasLeft := errors.Is(err, wire.NoNode) && e != batch[0]

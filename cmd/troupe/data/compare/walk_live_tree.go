@@ -52,8 +52,6 @@ type liveZnode struct {
 	err     error
 }
 
-type liveEntry = treewalk.Entry[liveZnode]
-
 // walk reads the state at its beginning, unless it meets a later zxid or a deleted znode.
 func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (changed bool, err error) {
 	if err := t.conn.Sync(ctx, "/"); err != nil {
@@ -63,8 +61,8 @@ func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (cha
 		return false, nil
 	}
 	began := t.conn.LastZxid()
-	read := func(batch []*liveEntry) error { return t.readNodes(ctx, batch) }
-	err = treewalk.Walk(&liveEntry{Path: root}, batchSize, read, func(e *liveEntry) error {
+	read := func(batch []*treewalk.Entry[liveZnode]) error { return t.readNodes(ctx, batch) }
+	err = treewalk.Walk(&treewalk.Entry[liveZnode]{Path: root}, batchSize, read, func(e *treewalk.Entry[liveZnode]) error {
 		switch z := &e.Value; {
 		case errors.Is(z.err, wire.NoNode):
 			changed = true
@@ -84,8 +82,8 @@ func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (cha
 // readNodes reads znodes and lists their children. It pipelines all requests, so any number of znodes takes two or
 // three round trips. If the server supports it, a list includes the children's data; ACLs always need their own
 // request.
-func (t *liveTree) readNodes(ctx context.Context, batch []*liveEntry) error {
-	err := treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+func (t *liveTree) readNodes(ctx context.Context, batch []*treewalk.Entry[liveZnode]) error {
+	err := treewalk.Pipeline(ctx, t.conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 		e.Value.path = e.Path
 		if e.Value.hasData {
 			return []wire.Request{&wire.GetACL{Path: e.Path}}
@@ -93,7 +91,7 @@ func (t *liveTree) readNodes(ctx context.Context, batch []*liveEntry) error {
 		return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}}
 	}, applyReply)
 	if err == nil && t.features&wire.FeatureListWithStatAndData != 0 {
-		err = treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+		err = treewalk.Pipeline(ctx, t.conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 			if !e.Value.isUnlisted() {
 				return nil
 			}
@@ -103,7 +101,7 @@ func (t *liveTree) readNodes(ctx context.Context, batch []*liveEntry) error {
 	if err != nil {
 		return err
 	}
-	return treewalk.Pipeline(ctx, t.conn, batch, func(e *liveEntry) []wire.Request {
+	return treewalk.Pipeline(ctx, t.conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 		if !e.Value.isUnlisted() {
 			return nil
 		}
@@ -115,7 +113,7 @@ func (t *liveTree) readNodes(ctx context.Context, batch []*liveEntry) error {
 func (z *liveZnode) isUnlisted() bool { return z.err == nil && z.stat.NumChildren > 0 && !z.listed }
 
 // applyReply stores a reply in the entry, keeping the first error.
-func applyReply(e *liveEntry, r client.Reply) {
+func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
 	z := &e.Value
 	body, err := r.Body()
 	if z.err != nil || err != nil {
@@ -139,7 +137,7 @@ func applyReply(e *liveEntry, r client.Reply) {
 // applyListWithData stores the reply to ClickHouse Keeper's request that lists children with their Stats and data. That
 // request fails if the reply is too long or a child is unreadable; the getChildren that follows then reports any real
 // error.
-func applyListWithData(e *liveEntry, r client.Reply) {
+func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
 	body, err := r.Body()
 	b, ok := body.(*wire.ChildrenReply)
 	if err != nil || !ok || len(b.Stats) != len(b.Names) || len(b.Data) != len(b.Names) {
