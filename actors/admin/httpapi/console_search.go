@@ -48,10 +48,6 @@ func (s *consoleService) serveSearch(w http.ResponseWriter, r *http.Request, c a
 	if q == nil {
 		return
 	}
-	if s.missingSchemes(q.caller) != nil {
-		writeConsoleError(w, http.StatusForbidden, "scheme", "a search needs the authentication scheme that clients need")
-		return
-	}
 	slots := s.anonymousSearches
 	if q.caller.Authenticated {
 		slots = s.authenticatedSearches

@@ -19,7 +19,7 @@ let overview = null; // the members' last overview
 
 // The members are asked separately, because one that hangs must not delay the news that it is down.
 const thisServer = new Feed({ ask: question, draw, clear, drawOutdated, regions: ['role', 'checks', 'figures', 'servers'], pause: every });
-const members = new Feed({ ask: askMembers, draw: drawMembers, clear: clearMembers, drawOutdated: ageCharts, regions: ['charts', 'latest-events'], pause: every });
+const members = new Feed({ ask: askMembers, draw: drawMembers, clear: clearMembers, drawOutdated: ageCharts, regions: ['charts', 'charts-note', 'latest-events'], pause: every });
 
 export function enter() {
   thisServer.start();

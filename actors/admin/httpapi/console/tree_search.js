@@ -1,7 +1,7 @@
 // The search box. Its results take the place of the tree until they are closed.
 import { inputByID, setText } from './dom.js';
 import { Feed } from './feed.js';
-import { logins } from './login.js';
+import { currentLogin, logins } from './login.js';
 import { byID, element, moment, number, say, stored, treeHash } from './page.js';
 import { childOf, decodeName, isWithin, lineage, nameOf, parentOf, typedPath } from './paths.js';
 import { explain, Refused } from './requests.js';
@@ -130,7 +130,7 @@ async function startSearch() {
       if (event.match) results.append(drawMatch(event.match, wanted.text));
       mine.totals = event.totals ?? mine.totals;
       mine.end = event.end ?? '';
-      mine.error = mine.end === 'failed' ? say('why away') : '';
+      mine.error = mine.end === 'failed' ? say(currentLogin().missing_schemes ? 'why scheme' : 'why away') : '';
       drawStatus();
     }
     if (!mine.end) throw new Error(say('gone'));
