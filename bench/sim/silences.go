@@ -155,7 +155,8 @@ func (w *world) loseLeaderDuring(o *outage) {
 func (w *world) endSilence(o *outage, mustKeepLeader bool) {
 	w.outage = nil
 	if mustKeepLeader {
-		w.after(resumeLimit, w.checkLinksDeliver)
+		const standbyTimeout = 1500 * time.Millisecond // a link on standby notices a dead connection later
+		w.after(max(resumeLimit, standbyTimeout-o.lasts), w.checkLinksDeliver)
 	}
 	w.whenSettled(func(*node) {
 		if mustKeepLeader {
@@ -198,7 +199,7 @@ func (w *world) checkFailedOver(o *outage) {
 func (w *world) checkLinksDeliver() {
 	for _, p := range w.pairs {
 		if p.stream != nil && !p.stream.delivers() {
-			w.fail(Liveness, "the link between %v and %v delivers nothing %v after a silence", p.nodes[0], p.nodes[1], resumeLimit)
+			w.fail(Liveness, "the link between %v and %v has not resumed after a silence", p.nodes[0], p.nodes[1])
 		}
 	}
 }

@@ -87,15 +87,20 @@ func (t *Tracker) silence(now time.Duration) time.Duration { return max(t.HeardA
 // IsOverdue reports whether a heartbeat is missing in either direction, even if the link is on standby.
 func (t *Tracker) IsOverdue(now time.Duration) bool { return t.silence(now) > overdueTicks*t.tick }
 
+// skipped returns the time of the heartbeats that a link on standby leaves out.
+func (t *Tracker) skipped(isStandby bool) time.Duration {
+	if isStandby {
+		return (StandbyTicks - 1) * t.tick
+	}
+	return 0
+}
+
 // Observe returns the input of Monitor.Observe. roundTrip is that of the link's path, or 0 if it is unknown.
 //
 // The timeout includes the heartbeats that a link on standby skips, so that it survives the same pauses. After a path has slowed
 // down, data arrive only once per round trip for some time, so a path that is slower than PeerTimeout may be silent for two.
 func (t *Tracker) Observe(now time.Duration, isStandby bool, roundTrip time.Duration) Link {
-	timeout := t.o.PeerTimeout
-	if isStandby {
-		timeout += (StandbyTicks - 1) * t.tick
-	}
+	timeout := t.o.PeerTimeout + t.skipped(isStandby)
 	if roundTrip > t.o.PeerTimeout {
 		timeout = max(timeout, min(2*roundTrip, t.o.MaxSilence))
 	}
@@ -128,10 +133,11 @@ func (t *Tracker) OnTick(now time.Duration, isStandby, needsReplies bool) Due {
 		t.nextReconnectAt = 0
 	}
 	wantsReply := isOverdue || needsReplies
+	isStalled := t.silence(now) > overdueTicks*t.tick+t.skipped(isStandby) // on standby, one late tick makes a link overdue
 	return Due{
 		Heartbeat:  wantsReply || !isStandby || t.ticks%StandbyTicks == 0,
 		WantsReply: wantsReply,
-		Reconnect:  isOverdue && t.canReconnect && !t.isReplaced && now >= t.nextReconnectAt,
+		Reconnect:  isStalled && t.canReconnect && !t.isReplaced && now >= t.nextReconnectAt,
 	}
 }
 

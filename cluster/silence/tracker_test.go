@@ -50,8 +50,18 @@ func TestTracker_ReconnectsIfOnlyThePeerHearsNothing(t *testing.T) {
 	tracker := NewTracker(defaults, time.Minute, true)
 	tracker.OnHeartbeat(Heartbeat{Received: 3, SilentMillis: 125})
 	tracker.OnHeartbeat(Heartbeat{Received: 3, SilentMillis: 875})
-	if due := tracker.OnTick(time.Minute, true, false); due != (Due{Heartbeat: true, WantsReply: true, Reconnect: true}) {
+	if due := tracker.OnTick(time.Minute, false, false); due != (Due{Heartbeat: true, WantsReply: true, Reconnect: true}) {
 		t.Errorf("got %+v, want everything due", due)
+	}
+}
+
+func TestTracker_AsksForAReplyBeforeItReconnectsOnStandby(t *testing.T) {
+	tracker := NewTracker(defaults, 0, true)
+	if due := tracker.OnTick(750*ms, true, false); !due.WantsReply || due.Reconnect {
+		t.Errorf("after one late heartbeat: got %+v, want only a request for a reply", due)
+	}
+	if !tracker.OnTick(1125*ms, true, false).Reconnect {
+		t.Error("the link does not reconnect before its timeout")
 	}
 }
 
