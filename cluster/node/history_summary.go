@@ -91,6 +91,9 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites, ComparesFrom: f.TrimmedZxid + 1,
 		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
 	}
+	if f.Imported {
+		l.ImportedEpoch = f.CurrentEpoch
+	}
 	for _, id := range f.Config.AllServers() {
 		l.Members = append(l.Members, f.Addresses[id])
 		l.CommittedAddresses[id] = f.CommittedAddresses[id]

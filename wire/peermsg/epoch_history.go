@@ -33,6 +33,9 @@ const (
 // Recent returns the end of the history, for a SplitBrainInfo, which members exchange as JSON every few seconds, and for backups.
 func (h EpochHistory) Recent() EpochHistory { return h[max(0, len(h)-recentTenures):] }
 
+// MayBeTrimmed reports whether a result of Recent may lack the oldest tenures.
+func (h EpochHistory) MayBeTrimmed() bool { return len(h) >= recentTenures }
+
 // Start returns the last zxid that precedes the oldest known tenure.
 func (h EpochHistory) Start() (last wire.Zxid, known bool) {
 	if len(h) == 0 || h[0].First == 0 {

@@ -34,6 +34,7 @@ var variants = map[Kind]string{
 	FormerVotersEmpty:       "former_voters_empty",
 	RecoveredDiskCannotLead: "recovered_disk_cannot_lead",
 	OtherDataThanEnsemble:   "other_data_than_ensemble",
+	EarlierMigration:        "earlier_migration",
 	OtherImportThanEnsemble: "other_import_than_ensemble",
 }
 

@@ -201,6 +201,9 @@ const (
 	ImportedDataDiffer
 	// OtherImportThanEnsemble is OtherDataThanEnsemble for a server that would import the same files again.
 	OtherImportThanEnsemble
+	// EarlierMigration says that a server has missed a return to ZooKeeper. The arguments are its id, that of a server with
+	// later data of ZooKeeper's, and its id again.
+	EarlierMigration
 	// PeerHasOtherVoters says that this empty server does not bootstrap, because a peer has stored other voters.
 	PeerHasOtherVoters
 	numKinds
@@ -311,6 +314,10 @@ var reasonTexts = [numKinds]reasonText{
 		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the latter; nothing is deleted",
 		"stop %v, move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it again. " +
 			"It then copies the data of the ensemble"},
+	EarlierMigration: {"cluster_id_mismatch",
+		"server %v has the tree of an earlier migration: ZooKeeper has run since, and server %v has its later data; nothing is deleted",
+		"to continue with ZooKeeper's tree, stop Troupe on server %v, repeat the steps of the offline migration there with --accept-data-loss, " +
+			"and start it. Do not use 'recover'. See Migrate again in 'troupe help migration'"},
 	OtherImportThanEnsemble: {"cluster_id_mismatch",
 		"cluster id mismatch: %v and %v have different data, and the ensemble serves without the imported ones; nothing is deleted",
 		"stop %v, move the subdirectories 'troupe' and 'version-2' of its dataDir and dataLogDir to a safe place, and start it again. " +

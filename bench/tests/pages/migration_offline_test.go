@@ -235,7 +235,7 @@ func TestMigrations_OfflineIsRepeatedBesideAMachineThatMissedTheReturn(t *testin
 	all := m.machines
 	m.run("zk3", "await troupe cli --server 127.0.0.1:2181 get /after; systemctl stop troupe")
 	m.machines = all[:2]
-	m.onAll("systemctl disable --now troupe; systemctl enable --now zookeeper")
+	m.onAll("systemctl disable --now troupe; systemctl enable zookeeper; systemctl start zookeeper")
 	m.create("zk1", "/returned")
 	m.reboot("zk3")
 	m.migrateOffline("--accept-data-loss")
