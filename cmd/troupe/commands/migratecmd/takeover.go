@@ -435,19 +435,13 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 			return err
 		}
 	}
-	defer warnStaleFiles(out)
+	defer fmt.Fprintln(out, "Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.")
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
 		fmt.Fprintln(out, "Taken over.", finishAdvice(cfg.File))
 		return nil
 	}
 	fmt.Fprintf(out, "Taken over behind zxid %v. %s\n", last, finishAdvice(cfg.File))
 	return nil
-}
-
-// warnStaleFiles reminds the operator that the old ZooKeeper servers' data files no longer receive writes after the
-// takeover.
-func warnStaleFiles(out io.Writer) {
-	fmt.Fprintln(out, "Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.")
 }
 
 // awaitLeader waits for a limited time, or until Ctrl-C, and reports whether the new ensemble has elected a leader.

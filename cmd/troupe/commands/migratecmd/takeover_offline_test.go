@@ -160,7 +160,6 @@ func TestOffline_ReadsTheFileHoweverItWasSaved(t *testing.T) {
 		"a second dataDir": "dataDir=/nowhere\n" + plain,
 		"a final slash":    replace(m.oldData, m.oldData+"/"),
 		"a continued line": replace("/data", "/\\\n  data"),
-		"a relative path":  replace(m.oldData, "data"),
 		"the same log dir": plain + "dataLogDir=" + m.oldData + "/.\n",
 		"byte order mark":  "\ufeff" + plain,
 		"Latin-1":          "# caf\xe9\n" + plain,
@@ -352,6 +351,7 @@ func (m *offlineMachine) runZooKeeper(flags ...string) (stop func()) {
 	defer log.Close()
 	cmd := exec.Command("sh")
 	cmd.Args = slices.Concat([]string{"java", "-c", "read line"}, flags, []string{"org.apache.zookeeper.server.quorum.QuorumPeerMain", m.oldConfig})
+	cmd.Dir = m.dir
 	cmd.ExtraFiles = []*os.File{log}
 	stdin, err := cmd.StdinPipe()
 	require.NoError(m.T, err)
@@ -380,6 +380,7 @@ func TestOffline_TakesTheFlagsThatTheDryRunHasRecorded(t *testing.T) {
 	m.offlineAsPrinted(1, "are not recorded")
 	m.offlineAsPrinted(1, "are not recorded", "--jvm-flags", "recorded")
 	m.offlineAsPrinted(1, "must begin with a hyphen", "--jvm-flags", requireSASL)
+	m.write(m.oldConfig, m.read(m.oldConfig)+"dataDir=data\n") // relative to the process's directory
 	stop := m.runZooKeeper("-Djute.maxbuffer=7654321")
 	m.offlineAsPrinted(0, "are recorded in", "--dry-run")
 	stop()

@@ -44,11 +44,6 @@ func (r *checkReport) checkMigration(ctx context.Context, c *target.ConfigFile) 
 			return err
 		}
 	}
-	if !inplace.HasRecord(c.Path) && invalid == nil { // without a record, the server starts
-		if err := retire.CheckOneTree(ctx, cfg); errors.Is(err, inplace.ErrDiverged) {
-			output.Warnf(r.errs, "%v", err)
-		}
-	}
 	if !errors.Is(err, inplace.ErrUnverified) {
 		return err
 	}

@@ -24,7 +24,6 @@ import (
 	"troupe/cmd/troupe/cmdutil/ports"
 	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/migration/zkpackage"
-	"troupe/cmd/troupe/migration/zkprocess"
 	"troupe/persistence"
 )
 
@@ -84,7 +83,7 @@ func (p *plan) checkSettings() (problems []string) {
 }
 
 func (p *plan) checkDirectories(runs bool) (problems []string) {
-	c, old := p.config, p.old.settings
+	c := p.config
 	for _, dir := range slices.Compact([]string{c.DataDir, c.DataLogDir}) {
 		if exists(filepath.Join(dir, "version-2")) {
 			problems = append(problems, fmt.Sprintf("%s has ZooKeeper's data: name another directory in %s", dir, c.File))
@@ -99,11 +98,14 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 	case exists(c.StateDir()) || exists(c.LogDir()):
 		problems = append(problems, fmt.Sprintf("a Troupe server has run here before: move %s away", dataDirs(c)))
 	}
-	if logDir := old.value("dataLogDir"); logDir != "" && !zkprocess.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
-		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: "+
-			"for another disk, repeat the command with --data-log-dir", c.DataDir)
-	}
+	p.warnOfOneDisk()
 	return problems
+}
+
+func (p *plan) warnOfOneDisk() {
+	if c := p.config; len(p.old.settings.dirs()) > 1 && c.DataLogDir == c.DataDir {
+		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, repeat the command with --data-log-dir", c.DataDir)
+	}
 }
 
 // dataDirs names the directories that have a server's data, for a message.
@@ -115,28 +117,24 @@ func myIDFile(dataDir string) string { return filepath.Join(dataDir, "myid") }
 
 // checkAccess checks that this process can replace the files, and that Troupe's user can use its own.
 func (p *plan) checkAccess() (problems []string) {
-	c := p.config
-	checkWritable := func(who, dir string) {
-		if err := checkWritable(dir); err != nil {
-			problems = append(problems, who+" "+err.Error())
+	c, u := p.config, serviceuser.Of(p.config)
+	note := func(prefix string, err error) {
+		if err != nil {
+			problems = append(problems, prefix+err.Error())
 		}
 	}
-	checkWritable("this user", c.DataDir)
 	for _, f := range append([]*file{p.file}, p.old.files...) {
-		checkWritable("this user", filepath.Dir(f.path))
-		checkWritable("this user", filepath.Dir(linkTarget(f.path)))
+		note("this user ", checkWritable(filepath.Dir(f.path)))
+		note("this user ", checkWritable(filepath.Dir(realPath(f.path))))
 	}
-	if err := daemon.CheckSandbox(c); err != nil {
-		problems = append(problems, err.Error())
+	for _, dir := range ownDirs(c) {
+		_, err := needsRoot(u, dir)
+		note("", err)
 	}
-	if u := serviceuser.Of(c); u != nil {
-		u.WillRead = func(path string) bool { return path == c.File }
+	note("", daemon.CheckSandbox(c))
+	if u != nil {
+		u.WillRead = func(path string) bool { return path == c.File || path == myIDFile(c.DataDir) }
 		problems = append(problems, u.Unreadable(c)...)
-		for _, dir := range []string{c.DataDir, c.DataLogDir} {
-			if exists(dir) { // Prepare creates a missing one for the user
-				u.Do(func() { checkWritable("the server's user, "+u.Name+",", dir) })
-			}
-		}
 	}
 	return slices.Compact(problems)
 }
@@ -269,7 +267,7 @@ func availableMemory() (int64, error) {
 
 // newestFileBytes estimates the content of ZooKeeper's newest snapshot or log.
 func newestFileBytes(dir, pattern string) int64 {
-	const blockSize, compressionRatio = 512, 4
+	const compressionRatio = 4
 	var newest os.FileInfo
 	paths, _ := filepath.Glob(filepath.Join(dir, "version-2", pattern)) // without files, the number of znodes remains
 	for _, path := range paths {
@@ -281,7 +279,7 @@ func newestFileBytes(dir, pattern string) int64 {
 	case newest == nil:
 		return 0
 	case strings.HasPrefix(newest.Name(), "log."): // it ends with a hole
-		return newest.Sys().(*syscall.Stat_t).Blocks * blockSize
+		return newest.Sys().(*syscall.Stat_t).Blocks * blockBytes
 	case strings.Count(newest.Name(), ".") > 1:
 		return newest.Size() * compressionRatio
 	}

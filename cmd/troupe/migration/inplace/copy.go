@@ -280,7 +280,7 @@ func copySparse(ctx context.Context, path string, from io.Reader) (err error) {
 // subdirectory. isSpare says that a copy which no server has used was made by this package, and can be made again.
 func keepAside(c *config.Config, isSpare bool, out io.Writer) error {
 	isUnused := isSpare && !exists(c.StateDir()) && !exists(c.LogDir())
-	name := asidePrefix + time.Now().UTC().Format("20060102T150405Z")
+	name := asidePrefix + time.Now().UTC().Format("20060102T150405.000Z")
 	for _, dir := range ownDirs(c) {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -295,7 +295,8 @@ func keepAside(c *config.Config, isSpare bool, out io.Writer) error {
 				err = os.RemoveAll(path)
 			case isData, entry.Name() == "myid", strings.HasPrefix(entry.Name(), versionDir):
 				if aside == "" {
-					if aside, err = makeNewDir(filepath.Join(dir, name)); err != nil {
+					aside = filepath.Join(dir, name)
+					if err := durable.MkdirAll(aside, 0o750); err != nil {
 						return err
 					}
 					fmt.Fprintf(out, "Troupe's former files are kept in %s.\n", shown(aside))
@@ -313,13 +314,4 @@ func keepAside(c *config.Config, isSpare bool, out io.Writer) error {
 		return nil
 	}
 	return apache.ForgetTakeover(c.DataDir)
-}
-
-// makeNewDir creates a directory, with a number after its name if that is taken.
-func makeNewDir(path string) (string, error) {
-	free := path
-	for n := 2; exists(free); n++ {
-		free = fmt.Sprint(path, "-", n)
-	}
-	return free, durable.MkdirAll(free, 0o750)
 }

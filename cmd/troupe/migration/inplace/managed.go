@@ -27,7 +27,7 @@ const ifGenerated = "If an agent such as Cloudera Manager writes ZooKeeper's fil
 var generatedPath = regexp.MustCompile(`/process/\d+-[^/]+/|^(/var)?/run/`)
 
 func checkNotGenerated(path string) error {
-	if generatedPath.MatchString(path) || generatedPath.MatchString(linkTarget(path)) {
+	if generatedPath.MatchString(path) || generatedPath.MatchString(realPath(path)) {
 		return fmt.Errorf("%s lasts only until ZooKeeper's next start, for which an agent writes a new file, so it cannot be prepared: %s", path, otherMethods)
 	}
 	return nil

@@ -65,13 +65,6 @@ func PrepareOffline(ctx context.Context, o Options, service Service, meter *prog
 	return nil
 }
 
-func errStillRunning(why string) error {
-	if why == "" {
-		return nil
-	}
-	return fmt.Errorf("%s: stop it, and repeat the command", why)
-}
-
 // lockConfigDir keeps two commands from sharing the hidden directory. A directory that does not exist yet is not locked.
 func lockConfigDir(configPath string) (unlock func(), err error) {
 	dir, err := os.Open(filepath.Dir(configPath))
@@ -137,8 +130,8 @@ func (p *offlinePlan) stage(ctx context.Context, meter *progress.Meter, out io.W
 	if err := p.copyData(ctx, meter); err != nil {
 		return err
 	}
-	if err := errStillRunning(p.old.whyRunning(p.config, p.files)); err != nil {
-		return err
+	if why := p.old.whyRunning(p.config, p.files); why != "" {
+		return fmt.Errorf("%s: stop it, and repeat the command", why)
 	}
 	if err := p.files.CheckUnchanged(); err != nil {
 		return err

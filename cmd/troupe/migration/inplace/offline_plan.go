@@ -286,8 +286,8 @@ func (p *offlinePlan) check(ctx context.Context) error {
 	if err := p.checkTroupeIsStopped(); err != nil {
 		return err
 	}
-	if err := errStillRunning(p.running); err != nil && !p.options.DryRun {
-		return err
+	if p.running != "" && !p.options.DryRun {
+		return fmt.Errorf("%s: stop it, and repeat the command", p.running)
 	}
 	var unwanted error
 	if !p.options.AcceptsDataLoss {
@@ -304,13 +304,11 @@ func (p *offlinePlan) check(ctx context.Context) error {
 	if len(p.config.Follow) > 0 {
 		return fmt.Errorf("%s has a follow= line, which is for a live migration: remove it", p.file.path)
 	}
-	problems := slices.Concat(p.checkVolumes(), p.checkSpace(), p.checkOfflineAccess())
+	problems := slices.Concat(p.checkVolumes(), p.checkSpace(), p.checkAccess())
 	if len(problems) > 0 {
 		return refusal("this machine is not ready", problems)
 	}
-	if len(p.old.settings.dirs()) > 1 && p.config.DataLogDir == p.config.DataDir {
-		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, repeat the command with --data-log-dir", p.config.DataDir)
-	}
+	p.warnOfOneDisk()
 	p.warnings = append(p.warnings, zkpackage.Installed().Warnings(p.config)...)
 	return nil
 }
@@ -325,26 +323,6 @@ func (p *offlinePlan) checkTroupeIsStopped() error {
 		}
 	}
 	return nil
-}
-
-// checkOfflineAccess checks that this process can write the configuration, and that the server can read what is not copied.
-func (p *offlinePlan) checkOfflineAccess() (problems []string) {
-	if err := checkWritable(filepath.Dir(p.file.path)); err != nil {
-		problems = append(problems, "this user "+err.Error())
-	}
-	for _, dir := range slices.Compact([]string{p.config.DataDir, p.config.DataLogDir}) {
-		if _, err := needsRoot(p.user, dir); err != nil {
-			problems = append(problems, err.Error())
-		}
-	}
-	if err := daemon.CheckSandbox(p.config); err != nil {
-		problems = append(problems, err.Error())
-	}
-	if p.user != nil {
-		p.user.WillRead = func(path string) bool { return path == p.file.path || path == myIDFile(p.config.DataDir) }
-		problems = append(problems, p.user.Unreadable(p.config)...)
-	}
-	return problems
 }
 
 // notCopied returns the files that Troupe reads where ZooKeeper did, because something may renew them there.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -59,7 +58,7 @@ func (p *plan) apply(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	for _, dir := range []string{c.DataDir, c.DataLogDir} {
-		if err := data.makeDir(dir); err != nil {
+		if err := makeDataDir(serviceuser.Of(c), dir); err != nil {
 			return err
 		}
 	}
@@ -86,24 +85,11 @@ func (p *plan) apply(ctx context.Context, out io.Writer) error {
 	return setStartAtBoot(ctx, c.File, true, out)
 }
 
-func (a access) makeDir(dir string) error {
-	if exists(dir) {
-		return nil
-	}
-	if err := durable.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return err
-	}
-	if err := durable.MkdirAll(dir, 0o750); err != nil {
-		return err
-	}
-	return os.Lchown(dir, a.uid, a.gid)
-}
-
 func (f *file) replace(a access) error {
 	if err := f.keepOriginal(); err != nil || f.current == f.wanted {
 		return err
 	}
-	return a.write(linkTarget(f.path), f.wanted)
+	return a.write(realPath(f.path), f.wanted)
 }
 
 // printFiles shows the changes of the configuration files, and the warnings.
@@ -158,7 +144,7 @@ func redacted(content string) string {
 }
 
 func shownSettings(content string) (lines []string) {
-	for _, p := range properties.Parse(properties.Text{Content: redacted(content)}) {
+	for _, p := range parseContent(redacted(content)) {
 		lines = append(lines, output.EscapeForTerminal(p.Key+"="+p.Value))
 	}
 	return lines

@@ -207,11 +207,3 @@ func (f *file) keepOriginal() error {
 	}
 	return f.access.write(f.path+originalSuffix, f.original)
 }
-
-// linkTarget returns the file that a path links to, or else the path.
-func linkTarget(path string) string {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		return target
-	}
-	return path
-}

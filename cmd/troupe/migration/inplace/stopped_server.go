@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -85,32 +84,14 @@ func (o *oldServer) original() Original {
 	return Original{Config: o.path, WorkingDir: o.workingDir, Dirs: o.settings.dirs()}
 }
 
-// findWorkingDir returns the directory to which the paths in a zoo.cfg are relative. ofUnit may be "". Without it, a relative
-// dataDir must lead to data from exactly one of the usual places.
-func findWorkingDir(path string, lines []properties.Property, ofUnit string) (string, error) {
-	here, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
+// findWorkingDir returns the directory to which the paths in a zoo.cfg are relative: known, or else the current one.
+func findWorkingDir(path string, lines []properties.Property, known string) (string, error) {
+	dir, err := filepath.Abs(known)
 	dataDirIn := func(dir string) string { return settings(config.ApacheSettings(lines, nil, dir)).value("dataDir") }
-	hasData := func(dir string) bool { return exists(filepath.Join(dataDirIn(dir), versionDir)) }
-	switch written := dataDirIn(""); {
-	case ofUnit != "" && (filepath.IsAbs(written) || hasData(ofUnit)):
-		return ofUnit, nil
-	case written == "" || filepath.IsAbs(written):
-		return here, nil
+	if written := dataDirIn(""); err == nil && written != "" && !filepath.IsAbs(written) && !exists(filepath.Join(dataDirIn(dir), versionDir)) {
+		return "", fmt.Errorf("%s has the relative dataDir %q, which has no data below %s: make that path absolute", path, written, shown(dir))
 	}
-	var found []string
-	for _, dir := range []string{here, filepath.Dir(path), filepath.Dir(filepath.Dir(path))} {
-		isKnown := slices.ContainsFunc(found, func(other string) bool { return zkprocess.IsSameFile(dataDirIn(other), dataDirIn(dir)) })
-		if hasData(dir) && !isKnown {
-			found = append(found, dir)
-		}
-	}
-	if len(found) != 1 {
-		return "", fmt.Errorf("%s has the relative dataDir %q, and ZooKeeper's working directory is not known: make that path absolute", path, dataDirIn(""))
-	}
-	return found[0], nil
+	return dir, err
 }
 
 // findFiles lists the server's snapshots and logs.

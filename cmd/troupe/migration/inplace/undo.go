@@ -138,7 +138,7 @@ func restoreFile(path, writtenDigest string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := a.write(linkTarget(path), original); err != nil {
+	if err := a.write(realPath(path), original); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%s is restored.\n", path)

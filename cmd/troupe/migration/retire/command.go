@@ -1,30 +1,28 @@
 package retire
 
 import (
-	"io"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"unicode"
 
 	"mvdan.cc/sh/v3/expand"
-	"mvdan.cc/sh/v3/shell"
 	"mvdan.cc/sh/v3/syntax"
 
 	"troupe/cmd/troupe/migration/inplace"
+	"troupe/cmd/troupe/migration/zkprocess"
 	"troupe/wire/properties"
 )
 
-// A stopped ZooKeeper is recognized by its unit's command. That may be a shell, or a wrapper script, which is read but never
-// run. A unit that is wrongly taken for ZooKeeper's would be masked, so a script counts only if it ends in ZooKeeper, by exec,
-// or if the unit is named after ZooKeeper: a backup job also mentions zkServer.sh and the zoo.cfg.
+// The dry run of a migration records ZooKeeper's unit from its process. Without that record, a stopped ZooKeeper is recognized
+// by its unit's command. Scripts are not read: a unit that is wrongly taken for ZooKeeper's would be masked.
 
 const (
 	packagedConfig = inplace.OldPackageConfig
-	maxScriptBytes = 64 << 10
-	maxNesting     = 2
+	maxFileBytes   = 64 << 10
 )
 
 var (
@@ -43,95 +41,54 @@ type command struct {
 
 func (u unit) command() command {
 	c := command{variables: map[string]string{}}
-	assignments, _ := shell.Fields(u["Environment"], func(string) string { return "" }) // none if systemd's quoting is not a shell's
-	for _, assignment := range assignments {
-		name, value, _ := strings.Cut(assignment, "=")
-		c.variables[name] = value
-	}
+	c.evaluate(u["Environment"])
 	for path := range strings.FieldsSeq(u["EnvironmentFiles"]) {
-		c.evaluate(readScript(path), 0)
+		c.evaluate(readFile(path))
 	}
 	start := strings.ReplaceAll(u["ExecStart"], "$$", "$")
-	if _, shown, isShown := strings.Cut(start, "argv[]="); isShown { // 'systemctl show' prints the arguments without quotes
+	if _, shown, isShown := strings.Cut(start, "argv[]="); isShown { // by 'systemctl show'
 		start, _, _ = strings.Cut(shown, " ; ignore_errors=")
 	}
-	if c.words = slices.Concat(c.evaluate(start, maxNesting)...); c.launcher() != "" {
-		return c
-	}
-	i := slices.IndexFunc(c.words, func(word string) bool { return readPrefix(word, 2) == "#!" })
-	if i < 0 {
-		return c
-	}
-	calls := c.evaluate(readScript(c.words[i]), 1)
-	for _, call := range calls {
-		last := command{words: slices.Concat(c.words, call), variables: c.variables}
-		if call[0] == "exec" && last.launcher() != "" && !slices.Contains(last.words, "status") && !slices.Contains(last.words, "stop") {
-			return last
-		}
-	}
-	if zooKeeperName.MatchString(u.name()) {
-		c.words = append(c.words, slices.Concat(calls...)...)
-	}
+	c.words = c.evaluate(start)
 	return c
 }
 
-// evaluate notes the variables that a script sets, and returns the words of its commands, up to any syntax error. It follows
-// "source" and "sh -c" to a depth.
-func (c *command) evaluate(script string, depth int) (calls [][]string) {
-	config := &expand.Config{
-		Env:       expand.FuncEnviron(func(name string) string { return c.variables[name] }),
-		CmdSubst:  func(io.Writer, *syntax.CmdSubst) error { return nil },
-		ProcSubst: func(*syntax.ProcSubst) (string, error) { return "", nil },
-	}
-	textOf := func(word *syntax.Word) string {
-		text, _ := expand.Literal(config, word) // "" if only a shell could compute it
-		return text[:min(len(text), maxScriptBytes)]
-	}
+// evaluate notes the variables that a text sets, and returns its words, up to any syntax error.
+func (c *command) evaluate(text string) (words []string) {
+	config := &expand.Config{Env: expand.FuncEnviron(func(name string) string { return c.variables[name] }),
+		ProcSubst: func(*syntax.ProcSubst) (string, error) { return "", errors.ErrUnsupported }}
 	visit := func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.Assign:
-			if n.Name != nil && n.Value != nil {
-				c.variables[n.Name.Value] = textOf(n.Value)
+			if value, err := expand.Literal(config, n.Value); err == nil && n.Name != nil && len(value) < maxFileBytes {
+				c.variables[n.Name.Value] = value
 			}
-		case *syntax.CallExpr:
-			var words []string
-			for i, word := range n.Args {
-				text := textOf(word)
-				switch previous := n.Args[max(i-1, 0)].Lit(); {
-				case depth > 0 && i > 0 && (previous == "." || previous == "source"):
-					c.evaluate(readScript(text), 0)
-				case depth > 0 && strings.HasPrefix(previous, "-") && strings.HasSuffix(previous, "c"):
-					words = append(words, slices.Concat(c.evaluate(text, depth-1)...)...)
-				default:
-					words = append(words, strings.FieldsFunc(text, func(r rune) bool { return r == '=' || unicode.IsSpace(r) })...)
-					if name, value, found := strings.Cut(text, "="); found && syntax.ValidName(name) { // an argument of env
-						c.variables[name] = value
-					}
-				}
+		case *syntax.Word:
+			word, _ := expand.Literal(config, n)                                               // "" if only a shell could compute it
+			if name, value, found := strings.Cut(word, "="); found && syntax.ValidName(name) { // in quotes, or for env(1)
+				c.variables[name] = value
 			}
-			if len(words) > 0 {
-				calls = append(calls, words)
-			}
+			words = append(words, strings.FieldsFunc(word, func(r rune) bool { return strings.ContainsRune(" \t;=", r) })...)
+		default:
+			return true
 		}
-		return true
+		return false
 	}
-	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(script)) {
+	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(text)) {
 		if err != nil {
 			break
 		}
 		syntax.Walk(statement, visit)
 	}
-	return calls
+	return words
 }
 
-func readScript(path string) string { return readPrefix(path, maxScriptBytes) }
-
-// readPrefix returns the beginning of a plain file, or "".
-func readPrefix(path string, size int64) string {
+// readFile returns the beginning of a plain file, or "".
+func readFile(path string) string {
 	if info, err := os.Stat(path); !filepath.IsAbs(path) || err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
-	content, _ := properties.ReadFilePrefix(path, size) // the file may be optional, or only root's
+	content, _ := properties.ReadFilePrefix(path, maxFileBytes) // the file may be optional, or only root's
 	return string(content)
 }
 
@@ -142,11 +99,7 @@ func isTroupe(word string) bool {
 
 // launcher returns the word that starts ZooKeeper, or "".
 func (c *command) launcher() string {
-	for i, word := range c.words {
-		isPulsar := filepath.Base(word) == "pulsar" || filepath.Base(word) == "pulsar-daemon"
-		if isPulsar && slices.Contains(c.words[i+1:min(i+3, len(c.words))], "zookeeper") {
-			return word
-		}
+	for _, word := range c.words {
 		if launcher.MatchString(word) && !isTroupe(word) { // Troupe has a zkServer.sh too
 			return word
 		}
@@ -154,51 +107,22 @@ func (c *command) launcher() string {
 	return ""
 }
 
-// pulsarHome returns the installation of Pulsar whose ZooKeeper the unit starts, or "".
-func (u unit) pulsarHome(c command) string {
-	script := c.launcher()
-	if !strings.HasPrefix(filepath.Base(script), "pulsar") {
-		return ""
-	}
-	script = u.resolve(script)
-	if target, err := filepath.EvalSymlinks(script); err == nil {
-		script = target
-	}
-	return filepath.Dir(filepath.Dir(script))
-}
+// workingDir returns the directory in which the unit's command runs, or "".
+func (u unit) workingDir() string { return strings.TrimLeft(u["WorkingDirectory"], "-!") }
 
-func (u unit) resolve(path string) string {
-	if filepath.IsAbs(path) {
-		return path
-	}
-	return filepath.Join("/", strings.TrimLeft(u["WorkingDirectory"], "-!"), path)
-}
-
-// workingDir returns the directory in which the unit's ZooKeeper runs, or "".
-func (u unit) workingDir() string {
-	if home := u.pulsarHome(u.command()); home != "" { // its script changes to there
-		return home
-	}
-	return strings.TrimLeft(u["WorkingDirectory"], "-!")
-}
-
-// startsZooKeeper reports whether the unit's command starts ZooKeeper.
-func (u unit) startsZooKeeper() bool {
+// runs reports whether a ZooKeeper's process is the unit's purpose, and not just one of its processes.
+func (u unit) runs(s zkprocess.Server) bool {
 	c := u.command()
-	return c.launcher() != ""
+	isOwn := u["MainPID"] == strconv.Itoa(s.PID) || u.name() == s.Unit()+".service" || zooKeeperName.MatchString(u.name())
+	return u.holds(s.PID) && (isOwn || c.launcher() != "" || slices.Contains(c.words, "zookeeper")) // as in 'pulsar-daemon start zookeeper'
 }
 
 // zooKeeperConfig returns the zoo.cfg with which the unit would start ZooKeeper, or "".
 func (u unit) zooKeeperConfig() string {
 	c := u.command()
 	script := c.launcher()
-	if home := u.pulsarHome(c); home != "" {
-		if path := c.variables["PULSAR_ZK_CONF"]; filepath.IsAbs(path) {
-			return path
-		}
-		return filepath.Join(home, "conf/zookeeper.conf")
-	}
-	if script == "" && (!zooKeeperName.MatchString(u.name()) || slices.ContainsFunc(c.words, isTroupe)) {
+	readsScript := slices.Contains(c.words, ".") || slices.Contains(c.words, "source") // which may name another zoo.cfg
+	if readsScript || script == "" && (!zooKeeperName.MatchString(u.name()) || slices.ContainsFunc(c.words, isTroupe)) {
 		return ""
 	}
 	file, dir := "zoo.cfg", c.variables["ZOOCFGDIR"]
@@ -215,8 +139,10 @@ func (u unit) zooKeeperConfig() string {
 	}
 	beside := filepath.Join(filepath.Dir(script), "../conf", file)
 	switch {
+	case filepath.IsAbs(file):
+		return file
 	case strings.Contains(file, "/"):
-		return u.resolve(file)
+		return filepath.Join("/", u.workingDir(), file)
 	case dir != "":
 		return filepath.Join(dir, file)
 	case filepath.IsAbs(beside) && exists(beside):

@@ -86,8 +86,8 @@ func (o Options) checkTakenOver(ctx context.Context) error {
 // In a live migration, ZooKeeper's log always goes on after the copy.
 func (p *plan) checkNoLaterWrites(ctx context.Context) error {
 	c := p.config
-	if err := CheckOneTree(ctx, c); p.prepared.Original != nil || errors.Is(err, inplace.ErrDiverged) {
-		return err
+	if p.prepared.Original != nil {
+		return CheckOneTree(ctx, c)
 	}
 	migration, stateErr := metadata.LoadMigrationState(c.DataDir, nil)
 	own, err := persistence.InspectDataDirs(c.DataDir, c.DataLogDir, persistence.Options{})
@@ -175,7 +175,8 @@ func (p *plan) printOutcome(ctx context.Context, out io.Writer) {
 	case len(p.dirs) == 0:
 		fmt.Fprintln(out, "No data of ZooKeeper were found on this machine. Retire it by hand where it has run: see Finish the migration in 'troupe help migration'.")
 	case len(foreignDirs(p.config, p.dirs)) == 0 && hasOnlyACopy(p.config, p.prepared):
-		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, %s.\n", retireByHand)
+		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, retire it by hand: "+
+			"see Retire the old servers in 'troupe help live-migration'.\n")
 	case len(p.units) == 0:
 		fmt.Fprintln(out, "No unmasked systemd unit of ZooKeeper was found: remove ZooKeeper from whatever else starts it.")
 	}

@@ -56,7 +56,7 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 	found := findReplaced(c, p.record, p.prepared, stopped)
 	p.units = append(p.units, found.units...)
 	p.dirs = withDirs(p.dirs, found.dirs...)
-	if err := errors.Join(p.checkPrepared(ctx), p.checkOriginalIsFound(units)); err != nil {
+	if err := p.checkPrepared(ctx); err != nil {
 		return nil, err
 	}
 	if err := p.checkUnits(units); err != nil {
@@ -73,9 +73,7 @@ func (p *plan) addRunning(running []zkprocess.Server, units []unit) error {
 		isRecorded := slices.ContainsFunc(in.dirs, func(dir string) bool {
 			return hasDir(p.record.Dirs, dir) || p.prepared.Original != nil && hasDir(p.prepared.Original.Dirs, dir)
 		})
-		i := slices.IndexFunc(units, func(u unit) bool {
-			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper())
-		})
+		i := slices.IndexFunc(units, func(u unit) bool { return u.runs(s) })
 		// After a migration with a copy of its data, a unit may keep restarting a ZooKeeper that finds its port taken.
 		awaitsPort := i >= 0 && in.competesWith(p.config) &&
 			!slices.ContainsFunc(in.clientPorts, func(b config.Binding) bool { return ports.IsListening(s.PID, b.Port) })
@@ -89,16 +87,12 @@ func (p *plan) addRunning(running []zkprocess.Server, units []unit) error {
 		case slices.ContainsFunc(zkprocess.Servers(), func(now zkprocess.Server) bool { return now.PID == s.PID }): // it may just have exited
 			return fmt.Errorf("ZooKeeper runs as process %d, and has no systemd unit of its own: %s", s.PID, stopByHand)
 		}
-		p.addDirs(in)
+		p.dirs = withDirs(p.dirs, in.absoluteDirs()...)
 	}
 	return nil
 }
 
 const stopByHand = "stop ZooKeeper, make sure that nothing starts it again, and repeat this command"
-
-func (p *plan) addDirs(in installation) {
-	p.dirs = withDirs(p.dirs, in.absoluteDirs()...)
-}
 
 // checkPrepared returns an error if the ZooKeeper of a live migration is out of reach.
 func (p *plan) checkPrepared(ctx context.Context) error {

@@ -2,14 +2,11 @@ package retire
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/importer"
-	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/migration/inplace"
 	"troupe/cmd/troupe/migration/zkprocess"
 )
@@ -78,12 +75,11 @@ func FindService(ctx context.Context, oldConfig string) (inplace.Service, error)
 		return inplace.Service{}, err
 	}
 	process, runs := zkprocess.Find(oldConfig)
+	hasConfig := func(u unit) bool { return zkprocess.IsSameFile(u.zooKeeperConfig(), oldConfig) }
 	for _, matches := range []func(unit) bool{
-		func(u unit) bool { return runs && u.name() == process.Unit()+".service" },
-		func(u unit) bool {
-			return zkprocess.IsSameFile(u.zooKeeperConfig(), oldConfig) && u["SourcePath"] == ""
-		}, // before a package's init script
-		func(u unit) bool { return zkprocess.IsSameFile(u.zooKeeperConfig(), oldConfig) },
+		func(u unit) bool { return runs && u.runs(process) },
+		func(u unit) bool { return hasConfig(u) && u["SourcePath"] == "" }, // before a package's init script
+		hasConfig,
 		func(u unit) bool { return u.name() == packagedUnit && u.isOpaque() && u["ActiveState"] != "active" },
 	} {
 		if i := slices.IndexFunc(units, matches); i >= 0 {
@@ -93,32 +89,13 @@ func FindService(ctx context.Context, oldConfig string) (inplace.Service, error)
 	return inplace.Service{}, nil
 }
 
-// CheckOneTree returns inplace.ErrDiverged if ZooKeeper has written since an offline migration. Without a record, it looks
-// at the ZooKeeper that Finish would retire, and the server's start is not refused.
+// CheckOneTree returns inplace.ErrDiverged if ZooKeeper has written since an offline migration.
 func CheckOneTree(ctx context.Context, c *config.Config) error {
-	prepared, err := inplace.PredecessorOf(c.File)
-	if err != nil || prepared.IsLive() || len(c.Follow) > 0 {
-		return nil // the commands that need the record report its damage
-	}
-	if prepared.Original != nil {
-		return prepared.Original.CheckNoLaterWrites(ctx, c.File)
-	}
-	if !importer.HasRecord(c.DataDir) || IsFinished(c) {
+	prepared, _ := inplace.PredecessorOf(c.File) // the commands that need the record report its damage
+	if prepared.Original == nil || len(c.Follow) > 0 {
 		return nil
 	}
-	found := findReplaced(c, record{}, prepared, readUnitFiles(nil))
-	original := inplace.Original{Config: found.config, Dirs: foreignDirs(c, found.dirs)}
-	if len(original.Dirs) == 0 {
-		return nil
-	}
-	err = serviceuser.Of(c).Try(func() error {
-		original.Zxid = importer.RecordedZxid(c)
-		return nil
-	})
-	if err != nil || original.Zxid == 0 {
-		return err
-	}
-	return original.CheckNoLaterWrites(ctx, c.File)
+	return prepared.Original.CheckNoLaterWrites(ctx, c.File)
 }
 
 // foreignDirs leaves out Troupe's own directories.
@@ -130,19 +107,3 @@ func foreignDirs(c *config.Config, dirs []string) []string {
 func hasOnlyACopy(c *config.Config, prepared inplace.Predecessor) bool {
 	return prepared.Original != nil || c.DataDir == inplace.PackageDataDir
 }
-
-// checkOriginalIsFound returns an error if Finish would disable only Troupe's copy, on a machine that has a ZooKeeper.
-func (p *plan) checkOriginalIsFound(units []unit) error {
-	i := slices.IndexFunc(units, func(u unit) bool { return u.isOpaque() && !isMasked(u.name()) && u["ActiveState"] != "active" })
-	if i < 0 || p.prepared.Config != "" || len(foreignDirs(p.config, p.dirs)) > 0 || !hasOnlyACopy(p.config, p.prepared) {
-		return nil
-	}
-	if !hasOldData(p.config.DataDir) { // the migration was live, to this new machine
-		return nil
-	}
-	return fmt.Errorf("%s has only a copy of ZooKeeper's data, and the command of %s does not say where the original is: %s",
-		p.config.DataDir, units[i].name(), retireByHand)
-}
-
-// retireByHand is the remedy if Finish does not find the original.
-const retireByHand = "mask ZooKeeper's unit and replace its version-2 by hand, as 'Retire the old servers' in 'troupe help live-migration' shows"

@@ -70,12 +70,12 @@ func readUnitFile(name string) unit {
 	}
 	for _, dir := range slices.Backward(unitDirs) {
 		if path := filepath.Join(dir, name); exists(path) {
-			text = readScript(path)
+			text = readFile(path)
 		}
 	}
 	dropIns, _ := filepath.Glob(filepath.Join(adminUnitDir, name+".d", "*.conf")) // none if the name has a backslash
 	for _, path := range dropIns {
-		text += "\n" + readScript(path)
+		text += "\n" + readFile(path)
 	}
 	return parseUnitFile(name, text)
 }

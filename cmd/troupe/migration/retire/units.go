@@ -32,7 +32,7 @@ func isServiceOrTarget(name string) bool {
 // unit has the properties of a systemd service or target, as 'systemctl show' prints them.
 type unit map[string]string
 
-const unitProperties = "Id,Names,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,SourcePath," +
+const unitProperties = "Id,Names,ActiveState,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,SourcePath," +
 	"RequiredBy,RequisiteOf,BoundBy,ConsistsOf,Requires,Requisite,BindsTo"
 
 func (u unit) name() string { return u["Id"] }
