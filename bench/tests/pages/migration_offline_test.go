@@ -236,14 +236,16 @@ func TestMigrations_OfflineIsRepeatedBesideAMachineThatMissedTheReturn(t *testin
 	m.run("zk3", "await troupe cli --server 127.0.0.1:2181 get /after; systemctl stop troupe")
 	m.machines = all[:2]
 	m.onAll("systemctl disable --now troupe; systemctl enable zookeeper; systemctl start zookeeper")
-	m.create("zk1", "/returned")
+	m.create("zk1", "/stray")
 	m.reboot("zk3")
 	m.migrateOffline("--accept-data-loss")
 	m.machines = all
 	m.onAll("await sh -c '" + troupeStatus + " 2>&1 | grep \"server 3 has the tree of an earlier migration\"'")
+	m.run("zk1", "await troupe cli --server 127.0.0.1:2181 get /stray")
+	m.t.Log(m.run("zk3", "fails troupe cli --server 127.0.0.1:2181 get /after\nfails "+troupeStatus))
 	m.run("zk3", "systemctl stop troupe\n"+offlineCommand+" --accept-data-loss; systemctl start troupe")
 	m.finishAll()
-	m.wantTroupeUnderAWriter("before returned")
+	m.wantTroupeUnderAWriter("before stray")
 }
 
 func TestMigrations_OfflineNoticesARestartWithOtherFlags(t *testing.T) {
