@@ -29,9 +29,10 @@ const clientProbeStepTimeout = time.Second
 
 // clientPortProber asks the client ports of a member that does not answer on its quorum port.
 type clientPortProber struct {
-	o       Options
-	view    *activeView
-	reports *lostWritesReports
+	warnings *peerWarnings
+	o        Options
+	view     *activeView
+	reports  *lostWritesReports
 }
 
 // PeerHasData implements peer.Ensemble.
@@ -64,6 +65,9 @@ const proxyCloseWait = 100 * time.Millisecond
 
 // RunsZooKeeper implements peer.Ensemble. Only ZooKeeper listens at the election port, and it waits for the caller to speak.
 func (p *clientPortProber) RunsZooKeeper(id wire.ServerID) (runs bool) {
+	if isStale, isKnown := p.warnings.hasEarlierMigration.Load(id); isKnown && isStale.(bool) { // its ZooKeeper, too, is still to be replaced
+		return true
+	}
 	defer func() { p.reports.ranZooKeeper.Store(id, runs) }()
 	s, listed := p.view.active.Load().Server(id)
 	if !listed || p.view.hold.CheckDial(s.QuorumAddress()) != nil {

@@ -21,6 +21,8 @@ type peerWarnings struct {
 	o      Options
 	actors *actorRefs
 	absent sync.Map // the ids for which WarnOfAbsentVoters holds, also while another warning is shown instead
+	// hasEarlierMigration says by id whether the last handshake has shown the tree of an earlier migration.
+	hasEarlierMigration sync.Map
 }
 
 // StoreAbsentVoters implements peer.Ensemble.
