@@ -176,7 +176,7 @@ func (p *plan) printOutcome(ctx context.Context, out io.Writer) {
 		fmt.Fprintln(out, "No data of ZooKeeper were found on this machine. Retire it by hand where it has run: see Finish the migration in 'troupe help migration'.")
 	case len(foreignDirs(p.config, p.dirs)) == 0 && hasOnlyACopy(p.config, p.prepared):
 		fmt.Fprintf(out, "Warning: only Troupe's copy of ZooKeeper's data was found. If ZooKeeper has run on this machine, retire it by hand: "+
-			"see Retire the old servers in 'troupe help live-migration'.\n")
+			"see Finish the migration in 'troupe help migration'.\n")
 	case len(p.units) == 0:
 		fmt.Fprintln(out, "No unmasked systemd unit of ZooKeeper was found: remove ZooKeeper from whatever else starts it.")
 	}
