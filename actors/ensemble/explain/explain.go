@@ -114,6 +114,8 @@ func (s Server) firstElectionWaits(w origin.Wait) health.Reason {
 			return reason.NotAMember.New()
 		}
 		return s.conflictOr(reason.VoterWithDataSilent.New(quorum.NameServers(w.Servers)), w.Servers)
+	case origin.ClientSawData:
+		return s.conflictOr(reason.ClientSawData.New(ids), w.Servers)
 	case origin.OnlyObserver:
 		return reason.OnlyObserverHasData.New(w.Servers[0])
 	case origin.NewestCannotLead:

@@ -22,6 +22,7 @@ var variants = map[Kind]string{
 	ImportedDataDiffer:      "imported_data_differ",
 	OldEnsembleNeverReached: "takeover_source_never_reached",
 	TakeoverSplitBrain:      "takeover_split_brain",
+	ClientSawData:           "client_saw_data",
 	AwaitingVoter:           "awaiting_voter",
 	Fenced:                  "fenced",
 	VoterWithDataSilent:     "voter_with_data_silent",

@@ -206,6 +206,8 @@ const (
 	EarlierMigration
 	// PeerHasOtherVoters says that this empty server does not bootstrap, because a peer has stored other voters.
 	PeerHasOtherVoters
+	// ClientSawData says that empty servers wait for the given voters, because a client has seen data.
+	ClientSawData
 	numKinds
 )
 
@@ -403,6 +405,11 @@ var reasonTexts = [numKinds]reasonText{
 		"unless you can mount their disks again, " + recoverDisks + ". " + ifAllAreEmpty},
 	PeerHasOtherVoters: {"join_only", "this server is empty, and does not bootstrap an ensemble, because a peer has had a leader under other voters",
 		"start the servers that have the data. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
+	ClientSawData: {"peer_has_data",
+		"the reachable voters are empty, but a client has seen data, so they wait without a time limit for the unreachable servers (%v)",
+		"start them, or restart the empty servers with their volumes. " + CheckNetworkFirst +
+			"If they are permanently lost, restore a backup or, to start with an empty tree, set trustEmptyServers=true on the reachable " +
+			"servers for one start, and restart the clients"},
 	RecoveryConflict: {"recovery_conflict", "recovery conflict: %v", ""},
 	FencedCopy: {"fenced_copy", "a fenced copy of server %v runs at %v, and could take that member's place if it restarts",
 		"stop the copy, and empty its data directories. For a test system, run 'troupe ensemble recover --copy' on it instead"},
