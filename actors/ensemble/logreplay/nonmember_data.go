@@ -15,7 +15,7 @@ import (
 var errNoMembership = errors.New("cannot start with ensemble.servers: " +
 	"the data belongs to an ensemble of several servers, but this server has not stored its membership. " +
 	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
-	"(see 'troupe help self-managed'). To join as a new server instead, empty dataDir and dataLogDir")
+	"(see 'troupe help membership'). To join as a new server instead, empty dataDir and dataLogDir")
 
 var errRecoveryPending = errors.New("cannot start with ensemble.servers: " +
 	"first finish the recovery, with the zoo.cfg that 'troupe ensemble recover' was given")

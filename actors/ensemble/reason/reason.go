@@ -303,7 +303,7 @@ var reasonTexts = [numKinds]reasonText{
 		"start them, or the ensemble will bootstrap without them when initLimit expires"},
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
 		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +
-			"'troupe help self-managed'. If this server replaces a lost one, see A majority has lost its data in 'troupe help recovery'"},
+			"'troupe help membership'. If this server replaces a lost one, see A majority has lost its data in 'troupe help recovery'"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy",
 		"see Only an observer has data in 'troupe help recovery'"},
 	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble began to serve while server %v, which may have data that the others lack, was unreachable",
@@ -342,7 +342,7 @@ var reasonTexts = [numKinds]reasonText{
 		"if this persists, set the same ensemble.servers on all servers"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
 		"start them, or add their addresses to ensemble.servers. This server will not bootstrap a new ensemble. " + CheckNetworkFirst +
-			"If all members are permanently lost, see All members are lost in 'troupe help self-managed'"},
+			"If all members are permanently lost, see All members are lost in 'troupe help recovery'"},
 	Leaderless: {"no_quorum", "%v belongs to an ensemble that has no leader",
 		"run 'troupe status' on that server, which says what is missing. If a majority has permanently lost its data, set " +
 			"trustEmptyServers=true on this server for one start"},
@@ -368,8 +368,8 @@ var reasonTexts = [numKinds]reasonText{
 	ConfigSuperseded: {"stale_membership", "this server's data is out of date: %v has a newer membership configuration",
 		"start any member that is stopped, so that this server can catch up with a leader. " + CheckNetworkFirst +
 			"If the other members are permanently lost, " +
-			"or are copies that should not run, stop them and restart this server. If only an observer has the newer membership, see A " +
-			"majority has lost its disks in 'troupe help self-managed'"},
+			"or are copies that should not run, stop them and restart this server. If only an observer has the newer membership, see " +
+			"Only an observer has data in 'troupe help recovery'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
 	StartAsFollower: {"join_only",
 		"this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower, or awaits a repair or recovery",

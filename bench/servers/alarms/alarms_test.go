@@ -1,6 +1,7 @@
 package alarms
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,11 +28,20 @@ func TestParse_FindsErrorsAndAutomaticActions(t *testing.T) {
 }
 
 func TestCodes_AreCodesOfTheServer(t *testing.T) {
-	manual, err := os.ReadFile("../../../cmd/troupe/manual/codes.md")
-	require.NoError(t, err)
+	var source strings.Builder
+	read := func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		source.Write(text)
+		return err
+	}
+	require.NoError(t, filepath.WalkDir("../../../actors", read))
+	require.NoError(t, filepath.WalkDir("../../../cmd/troupe", read))
 	for _, code := range slices.Concat(Codes, OfStall, OfPanic, OfDiskFault, OfReplacedLog) {
-		if !strings.Contains(string(manual), "| `"+code+"` |") {
-			t.Errorf("codes.md does not list %s", code)
+		if !strings.Contains(source.String(), `"`+code+`"`) {
+			t.Errorf("the server's source lacks the code %s", code)
 		}
 	}
 }

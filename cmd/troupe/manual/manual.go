@@ -58,8 +58,7 @@ var Pages = []Page{
 
 	{Operations, "configuration", "the zoo.cfg, ensembles, observers, timeouts"},
 	{Operations, "operating", "start and stop, rolling restart, log files, ports"},
-	{Operations, "membership", "add, remove and replace servers"},
-	{Operations, "self-managed", "ensembles that discover and replace their own servers"},
+	{Operations, "membership", "add, remove and replace servers; self-managed ensembles"},
 	{Operations, "upgrading", "upgrade and rollback"},
 	{Operations, "backups", "continuous and nightly backups, to a directory or S3"},
 	{Operations, "restore", "restore an ensemble from a backup: point in time, timelines, drills"},
@@ -69,7 +68,7 @@ var Pages = []Page{
 
 	{Troubleshooting, "troubleshooting", "symptoms and remedies"},
 	{Troubleshooting, ErrorsPage, "the errors of the Java client, kazoo and go-zookeeper"},
-	{Troubleshooting, "codes", "the codes of unavailability reasons and log events"},
+	{Troubleshooting, "codes", "the codes that troupe status and the health report"},
 	{Troubleshooting, "diagnostics", "log level, profiles, support bundle"},
 	{Troubleshooting, "actors", "see the actors, crash one, and find the one that is busy or stuck"},
 	{Troubleshooting, "recovery", "disaster recovery: quorum loss, data loss, split brain"},

@@ -15,7 +15,7 @@ import (
 	"troupe/actors/config"
 )
 
-var update = flag.Bool("update", false, "regenerate the configuration reference and the list of codes")
+var update = flag.Bool("update", false, "regenerate the configuration reference")
 
 func TestPages_MatchTheEmbeddedFiles(t *testing.T) {
 	have, err := fs.Glob(files, "*")
