@@ -249,7 +249,8 @@ var reasonTexts = [numKinds]reasonText{
 			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead. " + ifAllAreEmpty},
 	FormerQuorumLost: {"membership_mismatch",
 		linesNotInEffect + ", and the previous voters have no quorum: the missing ones (%v) may have later writes",
-		"start the missing voters. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
+		"start the missing voters. Once the previous voters have a quorum, 'troupe ensemble remove' takes a dead one out. " +
+			CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
 	QuorumSilent: {"no_quorum", "too few voters answer; this server keeps its role for up to syncLimit ticks, and writes wait",
 		"check the network between the servers"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},

@@ -192,6 +192,7 @@ func TestResize_HalfOfFourVotersNeedARecovery(t *testing.T) {
 	r.listed = []int{0, 1, 2}
 	r.extra = []string{trustEmptyServers}
 	r.startWithoutWaiting(0, 1)
+	r.awaitText(0, "'troupe ensemble remove'")
 	r.awaitText(0, "'troupe ensemble recover'")
 
 	r.stop(0, 1)
