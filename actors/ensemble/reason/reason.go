@@ -419,7 +419,8 @@ var reasonTexts = [numKinds]reasonText{
 // Format returns the reason's sentence with args filled in.
 func (k Kind) Format(args ...any) string { return fmt.Sprintf(k.format(), args...) }
 
-// New returns the reason with args filled in.
+// New returns the reason with args filled in. The console withholds an argument of the type error, so pass a sentence that
+// is meant for operators as a string.
 func (k Kind) New(args ...any) health.Reason {
 	return health.Reason{Code: k.Code(), Text: k.Format(args...)}.WithMessages(k.message(args))
 }

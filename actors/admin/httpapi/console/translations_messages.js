@@ -14,7 +14,7 @@ export const koreanMessages = {
   not_a_member: '이 서버는 앙상블의 멤버가 아닙니다. 서버를 중지하세요. 멤버로 만들려면 \'troupe ensemble add\'를 실행하거나, ensemble.servers를 쓰는 경우 dataDir와 dataLogDir의 troupe 디렉터리를 안전한 곳으로 옮긴 뒤 다시 시작하세요',
   restore_conflict: '복원 충돌: {0}',
   quorum_data_lost: '연결된 투표 서버 가운데 데이터가 있는 서버가 부족합니다. 빈 투표 서버는 확인 응답한 쓰기를 잃었을 수 있습니다. 데이터가 있는 투표 서버가 중지되어 있으면 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 빈 투표 서버의 데이터를 되찾을 수 없으면 모든 zoo.cfg에서 없어진 머신의 줄을 삭제한 다음, 서버를 중지하고, 빈 서버를 포함한 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요. ensemble.servers를 쓴다면 대신 빈 서버를 한 번만 trustEmptyServers=true로 시작하세요. 데이터가 있는 서버가 없으면 troupe help recovery의 A majority has lost its data를 보세요',
-  membership_mismatch: 'server.N, group.N 또는 weight.N 설정의 수정이나 단독 서버의 확장이 끝나지 않았는데, 이전 투표 서버가 쿼럼을 채우지 못합니다. {0}번 서버에 더 최신 쓰기가 있을 수 있습니다. 빠진 투표 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 모든 zoo.cfg에서 그 줄을 삭제한 다음, 서버를 중지하고, 빈 서버를 포함한 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요. 데이터가 있는 서버가 없으면 troupe help recovery의 A majority has lost its data를 보세요',
+  membership_mismatch: 'server.N, group.N 또는 weight.N 설정의 수정이나 단독 서버의 확장이 끝나지 않았는데, 이전 투표 서버가 쿼럼을 채우지 못합니다. {0}번 서버에 더 최신 쓰기가 있을 수 있습니다. 빠진 투표 서버를 시작하세요. 이전 투표 서버가 쿼럼을 채우면 troupe ensemble remove로 없어진 서버를 제거할 수 있습니다. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 모든 zoo.cfg에서 그 줄을 삭제한 다음, 서버를 중지하고, 빈 서버를 포함한 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요. 데이터가 있는 서버가 없으면 troupe help recovery의 A majority has lost its data를 보세요',
   electing: '아직 리더가 선출되지 않았습니다',
   leader_unreachable: '앙상블에 리더가 있지만 이 서버는 리더와 연결되어 있지 않습니다. 두 서버의 멤버십 구성을 비교하고 그 사이의 네트워크를 확인하세요',
   syncing: '이 서버는 아직 리더와 동기화하고 있습니다',
@@ -81,6 +81,8 @@ export const koreanMessages = {
   imported_data_differ: '서버 {0}, {1}은(는) 각각 단독 실행 ZooKeeper의 데이터를 가져왔으며 데이터가 서로 다르거나 비교할 수 없습니다({2}). 아무것도 삭제되지 않았습니다. 데이터를 유지할 서버를 선택하고 모든 서버를 중지하세요. 나머지 서버에서 dataDir와 dataLogDir의 troupe 및 version-2 디렉터리를 안전한 곳으로 옮기세요. 그런 다음 모든 서버를 시작하세요',
   other_import_than_ensemble: '클러스터 ID 불일치: 두 서버의 데이터가 다르며({0}, {1}), 앙상블은 가져온 데이터 없이 동작하고 있습니다. 아무것도 삭제되지 않았습니다. {2}을(를) 중지하고, dataDir와 dataLogDir의 troupe 및 version-2 디렉터리를 안전한 곳으로 옮긴 뒤 다시 시작하세요. 그러면 앙상블의 데이터를 복사합니다',
   peer_has_other_voters: '이 서버는 비어 있고, 다른 서버가 다른 투표 서버 구성에서 리더를 따른 적이 있으므로 앙상블을 부트스트랩하지 않습니다. 데이터가 있는 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 모든 zoo.cfg에서 그 줄을 삭제한 다음, 서버를 중지하고, 빈 서버를 포함한 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요. 데이터가 있는 서버가 없으면 troupe help recovery의 A majority has lost its data를 보세요',
+  earlier_migration: '{0}번 서버에는 이전 마이그레이션의 트리가 있습니다. 그 뒤에 ZooKeeper가 실행되었고, {1}번 서버에 더 최신 데이터가 있습니다. 아무것도 삭제되지 않았습니다. ZooKeeper의 트리로 계속하려면 {2}번 서버의 Troupe를 중지하고, 그곳에서 --accept-data-loss로 오프라인 마이그레이션 절차를 반복한 뒤 시작하세요. recover는 사용하지 마세요. troupe help migration의 Migrate again을 보세요',
+  client_saw_data: '연결되는 투표 서버는 비어 있지만 데이터를 본 클라이언트가 있어, 연결되지 않는 서버({0})를 시간 제한 없이 기다립니다. 그 서버를 시작하거나, 빈 서버를 원래 볼륨으로 다시 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 백업을 복원하세요. 빈 트리로 시작하려면 연결되는 서버를 한 번만 trustEmptyServers=true로 시작하고 클라이언트를 다시 시작하세요',
 
   // Their details, and the problems of a health report.
   no_quorum_cause: '연결되는 투표 서버가 부족합니다',
