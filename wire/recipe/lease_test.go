@@ -3,6 +3,8 @@ package recipe
 import (
 	"testing"
 	"time"
+
+	"troupe/wire/client"
 )
 
 func TestLatestReported_IsAPingThatAFollowerHasHadTimeToReport(t *testing.T) {
@@ -12,5 +14,13 @@ func TestLatestReported_IsAPingThatAFollowerHasHadTimeToReport(t *testing.T) {
 		if got := c.latestReported(at(reportedBy)); !got.Equal(at(want)) {
 			t.Errorf("by second %d: the lease starts at %v, want second %d", reportedBy, got.Sub(clockStart), want)
 		}
+	}
+}
+
+// An empty server at the same address would otherwise grant the lock again, and give a mirror an empty list.
+func TestAttemptOptions_KeepTheLastZxidAfterAnyOutage(t *testing.T) {
+	r := reconnector{options: client.Options{Servers: []string{"a:1"}, LastZxidSeen: 7}, timeout: time.Second}
+	if got := r.attemptOptions(0, 100).LastZxidSeen; got != 7 {
+		t.Errorf("LastZxidSeen = %v, want 7", got)
 	}
 }
