@@ -34,7 +34,7 @@ func Parse(text string) (entries []Entry) {
 		fields := append(strings.Fields(line), "", "", "", "")
 		point := filepath.Clean(unescape(fields[1]))
 		if !strings.HasPrefix(fields[0], "#") && filepath.IsAbs(point) && point != "/" && fields[2] != "swap" {
-			entries = append(entries, Entry{Source: unescape(fields[0]), Point: point, Options: strings.Split(fields[3], ",")})
+			entries = append(entries, Entry{Source: unescape(fields[0]), Point: point, Options: strings.Split(unescape(fields[3]), ",")})
 		}
 	}
 	return entries
@@ -71,11 +71,22 @@ func missingVolume(entries []Entry, mounts []proc.Mount, dir string) string {
 		}
 		point := RealPath(e.Point)
 		onlySetsOptions := filepath.Clean(e.Source) == e.Point
-		if IsBelow(real, point) && len(point) > len(holder) && !onlySetsOptions {
+		if IsBelow(real, point) && len(point) > len(holder) && !onlySetsOptions && !isMountedSubvolume(e, point, mounts) {
 			return point
 		}
 	}
 	return ""
+}
+
+// isMountedSubvolume recognizes a subvolume of btrfs that is mounted at its natural path, such as /@/var at /var below the
+// root /@. That mount looks as if it were bound onto itself.
+func isMountedSubvolume(e Entry, point string, mounts []proc.Mount) bool {
+	return slices.ContainsFunc(e.Options, func(option string) bool {
+		name, value, _ := strings.Cut(option, "=")
+		return slices.ContainsFunc(mounts, func(m proc.Mount) bool {
+			return m.Point == point && (name == "subvolid" || name == "subvol" && m.Root == filepath.Join("/", value))
+		})
+	})
 }
 
 // isBoundOntoItself reports whether a mount shows the same files as the mount below it. systemd gives a service such mounts

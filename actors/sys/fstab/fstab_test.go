@@ -2,6 +2,7 @@ package fstab
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"troupe/actors/sys/proc"
@@ -38,6 +39,10 @@ func TestMissingVolume(t *testing.T) {
 		{name: "on a volume of its own below the missing one", fstab: listed, dir: point + "/zk/data",
 			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:3", Root: "/", Point: point + "/zk"}}},
 		{name: "a name with the same beginning", fstab: listed, dir: point + "2"},
+		{name: "a subvolume at its natural path", fstab: "/dev/a " + link + ` btrfs subvol=` + strings.ReplaceAll(point, " ", `\040`), dir: point,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: point, Point: point}}},
+		{name: "another subvolume, and only bound by systemd", fstab: "/dev/a " + link + " btrfs subvol=@zk", dir: point, isMissing: true,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: point, Point: point}}},
 		{name: "a comment", fstab: "#" + listed, dir: point},
 		{name: "a line that only sets options", fstab: top + " " + top + " none bind,noexec", dir: point},
 	} {
