@@ -312,3 +312,22 @@ func TestRecover_RefusesWhileAFormerMemberLeads(t *testing.T) {
 		})
 	}
 }
+
+func TestRecover_TakesAProxyThatHangsUpForAServerThatIsDown(t *testing.T) {
+	proxy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer proxy.Close()
+	go func() {
+		for conn, err := proxy.Accept(); err == nil; conn, err = proxy.Accept() {
+			conn.Close()
+		}
+	}()
+	d := build(t, steps{memberOf(1, 2)})
+	_, clientPort, _ := net.SplitHostPort(listen(t, ""))
+	line := "server.2=" + proxy.Addr().String() + ":12:participant;" + clientPort + "\n"
+	d.Must(metadata.SetMembership(d.Config.DataDir, nil, metadata.Membership{ServerID: 1, Config: line + d.Lines(1)}))
+	run, _ := command(d)
+	d.Must(run.Recover(t.Context()))
+}

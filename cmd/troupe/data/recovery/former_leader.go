@@ -3,8 +3,10 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +22,9 @@ import (
 
 // askTimeout is how long the former members have to answer. It allows for two lost SYNs.
 const askTimeout = 4 * time.Second
+
+// proxyCloseWait is how long a proxy may take to close a connection that it cannot forward.
+const proxyCloseWait = askTimeout / 2
 
 // answer is what is known of the server at an address.
 type answer int
@@ -91,18 +96,27 @@ func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.
 	if err != nil {
 		return noLeader
 	}
+	// A server waits for its peer to speak. A proxy accepts for one that is down, and then hangs up.
+	silent := unclear
+	if err = conn.SetReadDeadline(time.Now().Add(proxyCloseWait)); err == nil {
+		if _, err = conn.Read(make([]byte, 1)); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			silent = noLeader
+		}
+	}
 	_ = conn.Close() // nothing was sent
 	// The new zoo.cfg may have another quorum secret, or none. The client port needs none.
 	conn, err = client.Resolver().Dial(ctx, net.JoinHostPort(s.Host, strconv.Itoa(cmp.Or(s.ClientPort, c.Config.ClientPort))))
 	if err != nil {
-		return unclear
+		return silent
 	}
-	text, _ := probe.Exchange(ctx, conn, []byte("srvr"), 64<<10) // without an answer, it stays unclear
+	text, _ := probe.Exchange(ctx, conn, []byte("srvr"), 64<<10) // an error leaves the text empty
 	switch status := string(text); {
 	case strings.Contains(status, "\nMode: leader\n"), strings.Contains(status, "\nMode: follower\n"):
 		return hasLeader
 	case probe.RefusalOf(status) == probe.NotServing:
 		return noLeader
+	case status == "":
+		return silent
 	}
 	return unclear
 }
