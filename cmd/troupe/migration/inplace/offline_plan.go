@@ -304,6 +304,10 @@ func (p *offlinePlan) check(ctx context.Context) error {
 	if len(p.config.Follow) > 0 {
 		return fmt.Errorf("%s has a follow= line, which is for a live migration: remove it", p.file.path)
 	}
+	if snapshots, logs := p.files.Paths(); len(logs) == 0 && len(snapshots) > 0 && p.files.MayHaveWrites() && p.files.ExportedZxid == 0 && !p.config.TrustCopied {
+		return fmt.Errorf("%s has no transaction log, so the server would refuse it. A member has none until the next write: connect a client "+
+			"to ZooKeeper, and repeat the command. To import only the snapshot, add trustCopiedData=true to %s", shown(snapshots[0]), p.file.path)
+	}
 	problems := slices.Concat(p.checkVolumes(), p.checkSpace(), p.checkAccess())
 	if len(problems) > 0 {
 		return refusal("this machine is not ready", problems)
