@@ -3,6 +3,7 @@ package recipe
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"time"
@@ -50,7 +51,8 @@ func (a *acquisition) awaitPrivatePath(ctx context.Context, conn *connection, re
 		return err
 	case !errors.Is(err, wire.NoAuth):
 		if a.privatePathMisses++; a.privatePathMisses > maxPrivatePathMisses {
-			return refusal
+			return fmt.Errorf("another user has created a parent of %s, which is private because the digest users above it cannot see "+
+				"each other's ids; create the parents for all of them, or give them the permission a: %w", a.dir, refusal)
 		}
 	case !a.mayWait:
 		return ErrLocked

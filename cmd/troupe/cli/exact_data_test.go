@@ -98,6 +98,7 @@ func TestPut_CreatesNothingMoreOpenThanItsParent(t *testing.T) {
 	checkScripts(t, zktest.Start(t).Addr(), append(cases, []scriptCase{
 		{script: "create /drop x world:anyone:c\nput /drop/a 1", stdout: "Created /drop\n", stderr: "explicit ACL", fails: true},
 		{script: "put --acl world:anyone:r /drop/a 1\ncat /drop/a", stdout: "1"},
+		{script: "put --acl world:anyone:cr /drop/b/c 1\ncat /drop/b/c", stdout: "1"},
 		{script: "put --acl world:anyone /open/a 2", stderr: "want scheme:id:permissions", fails: true},
 		{script: ann + "put --acl auth::rw /open/a secret\nput --acl auth::rw /open/a again\ncat /open/a", stdout: "again"},
 		{script: "cat /open/a", stderr: "Insufficient permission", fails: true},

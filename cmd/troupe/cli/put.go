@@ -78,7 +78,7 @@ func store(c *invocation, path string, data []byte, version int32, acl []wire.AC
 		err = createInheriting(c, c.API, path, data, acl)
 		switch {
 		case errors.Is(err, wire.NoNode):
-			if err := c.createParents(path); err != nil {
+			if err := c.createParents(path, acl); err != nil {
 				return err
 			}
 		case !errors.Is(err, wire.NodeExists):
