@@ -14,7 +14,7 @@ import (
 )
 
 func has(counter uint32) peermsg.LogPosition {
-	return peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, counter)}
+	return peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, counter), LogIntact: true}
 }
 
 // votes waits until the other server has received a vote for leader. It skips earlier notifications, since each one

@@ -53,7 +53,7 @@ func TestPublishedResults_NameTheirCommitAndHaveATable(t *testing.T) {
 func TestGenerate_KeepsOnlyTheMethodWithoutResults(t *testing.T) {
 	files, err := generate(repository, results(t.TempDir()))
 	require.NoError(t, err)
-	page := string(files[performancePage])
+	page, _, _ := strings.Cut(string(files[performancePage]), "\n## Benchmark an ensemble") // the commands have a table of their own
 	if strings.Contains(page, "\n|") || strings.Count(page+string(files[methodsPage]), "No result is published") != len(parts) {
 		t.Errorf("got this page, want a command in place of every table:\n%s", page)
 	}
