@@ -2,6 +2,7 @@ package actors
 
 import (
 	"context"
+	"errors"
 	"net"
 	"time"
 
@@ -68,6 +69,9 @@ func secretKeys(cfg *config.Config) (quorumport.Security, error) {
 // returns the names of the settings that have changed. Call DisconnectRevoked afterwards. The server must have
 // been started with a configuration from config.Config.Reloadable.
 func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err error) {
+	if now := s.current().config.WithCurrentCredentials(); len(now.Secure.Login.Users) > 0 && next.Secure.Login.Users != nil && len(next.Secure.Login.Users) == 0 {
+		return nil, errors.New("the JAAS file has no user left, as if a template had come out empty; to remove the last user, restart the server")
+	}
 	// Deriving keys from a secret is slow on purpose. They are cached now, so that no later handshake has to wait.
 	if len(next.QuorumSecret) > 0 {
 		if _, err := secretKeys(next); err != nil {

@@ -42,6 +42,7 @@ func TestNearMiss_OfAKeyThatRestrictsAccessIsRefused(t *testing.T) {
 		"admin.serverAdress=127.0.0.1":                           adminAddressKey,
 		"metricsProvider.httpHots=127.0.0.1":                     "metricsProvider.httpHost",
 		"quorum.auth.enableSASL=true":                            "quorum.auth.enableSasl",
+		"config=x":                                               "",
 		"clientPortAdress=127.0.0.1 clientPortAddress=0.0.0.0":   "clientPortAddress",
 		"clientPortAdress=127.0.0.1 clientPortAddress=127.0.0.1": "",
 		"tickTiem=2000 myOwnKey=1 metricsProvider.numWorkers=1":  "",

@@ -16,7 +16,7 @@ func HidePasswordsInProcessList() {
 	}
 	for i, arg := range shown {
 		memory := unsafe.Slice(unsafe.StringData(arg), len(arg))
-		for at := len(arg) - len(passwordIn(os.Args[:i], os.Args[i])); at < len(arg); at++ {
+		for at := max(len(arg)-len(passwordIn(os.Args[:i], os.Args[i])), 0); at < len(arg); at++ {
 			memory[at] = 'x'
 		}
 	}
@@ -31,7 +31,9 @@ func passwordIn(before []string, arg string) string {
 		return passwordOf(value)
 	case n >= 1 && isFlag(before[n-1]):
 		return passwordOf(arg)
-	case n >= 2 && before[n-2] == "addauth": // the shell's command
+	case n >= 1 && before[n-1] == "addauth" && strings.Contains(arg, ":"): // mistyped like the flag
+		return passwordOf(arg)
+	case n >= 2 && before[n-2] == "addauth" && !strings.Contains(before[n-1], ":"): // the shell's command
 		return passwordOf(before[n-1] + ":" + arg)
 	}
 	return ""

@@ -45,6 +45,10 @@ func (t *Target) Health(ctx context.Context) (self wire.ServerID, r health.Repor
 			err = fmt.Errorf("%w; %v", err, failed)
 		}
 	}
+	if t.Config == nil && r.HidesAddresses() {
+		r.Warnings = append(r.Warnings, "the members that --server does not name were not asked, because the servers require authentication "+
+			"and hide their addresses: they may have a quorum, so name all members")
+	}
 	return self, r, err
 }
 
