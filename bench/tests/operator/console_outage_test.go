@@ -152,6 +152,9 @@ const presentReads = "document.querySelector('#charts .legend b').textContent"
 func (s consoleEnsemble) checkLossOfTheOthers() {
 	defer s.read(1)()
 	s.show("ensemble")
+	chartTop := "Number(" + query("#charts .y span") + "?.textContent)"
+	s.click("#chart-span [data-minutes='5']")
+	s.await(query("#chart-span [data-minutes='5']") + ".ariaPressed === 'true' && " + chartTop + " >= 50") // the load has filled a point
 	s.click("#chart-span [data-minutes='60']")
 	s.await(query("#chart-span [data-minutes='60']") + ".ariaPressed === 'true' && Number(" + presentReads + ") > 20")
 	require.NoError(s.t, s.ensemble.Servers[1].Kill())
@@ -164,9 +167,7 @@ func (s consoleEnsemble) checkLossOfTheOthers() {
 	s.click("#chart-span [data-minutes='5']")
 	s.await(query("#chart-span [data-minutes='5']") + ".ariaPressed === 'true'")
 	s.awaitText("#charts-note", "2, 3")
-	if top := s.run("Number(" + query("#charts .y span") + ".textContent) >= 20"); top != "true" {
-		s.t.Error("the dead member's traffic has left the chart")
-	}
+	s.await(chartTop + " >= 20") // the dead member's traffic is still there
 	s.picture("outage-ensemble")
 	s.expectNoGoError()
 	s.click("#language")

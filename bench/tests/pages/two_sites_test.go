@@ -19,8 +19,9 @@ func TestRestore_DocumentedFailoverAndFailBackKeepAllWrites(t *testing.T) {
 	}
 	primary, standby := hosts, []string{"dr1", "dr2", "dr3"}
 	leave := func(site []string) string { return on(steps[1], site[0]) + on(steps[2], site...) }
-	enter := func(site []string) string {
-		return on(steps[3], site...) + on(steps[4], site...) + on(steps[5], site[0])
+	enter := func(site []string, timeline string) string {
+		restore := strings.Replace(steps[3], "--replace", "--replace"+timeline, 1)
+		return on(restore, site...) + on(steps[4], site...) + on(steps[5], site[0])
 	}
 	create := func(site []string, path string) string { return on("troupe cli create "+path, site[0]) }
 
@@ -31,9 +32,9 @@ func TestRestore_DocumentedFailoverAndFailBackKeepAllWrites(t *testing.T) {
 	}
 	script += on(steps[4], primary...) + on(steps[5], primary[0]) + create(primary, "/first") + on(steps[1], primary[0]) +
 		create(primary, "/not-backed-up") + on("kill -9 $(cat /var/lib/troupe/troupe_server.pid)", primary...) +
-		enter(standby) + create(standby, "/second") + leave(standby) +
-		enter(primary) + create(primary, "/third") + on("troupe cli ls /", primary[0]) + leave(primary) +
-		enter(standby) + on("troupe cli ls /", standby[0])
+		enter(standby, "") + create(standby, "/second") + leave(standby) +
+		enter(primary, " --timeline 2") + create(primary, "/third") + on("troupe cli ls /", primary[0]) + leave(primary) +
+		enter(standby, " --timeline 3") + on("troupe cli ls /", standby[0])
 	out := newPlainSite(t, standby...).run(admin, script)
 	const all = "[first, second, third, zookeeper]"
 	wantInOrder(t, out, "Timeline: 1", "begins timeline 2", "Timeline: 2", "has discarded 1 later write", "begins timeline 3", all,

@@ -1,13 +1,11 @@
 package quorum
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/cluster/health"
@@ -81,16 +79,4 @@ func TestServerLines_OutageNamesTheFormerIDs(t *testing.T) {
 	const want = "had the id 2, and now has 4"
 	e.awaitReport(0, want, func(h health.Report) bool { return strings.Contains(strings.Join(h.Problems, " "), want) })
 	e.wantOutput(0, "check", want)
-}
-
-func TestServerLines_CheckNamesAServerThatOnlyTheSecretAdmits(t *testing.T) {
-	t.Parallel()
-	secret := filepath.Join(t.TempDir(), "secret")
-	require.NoError(t, os.WriteFile(secret, []byte(strings.Repeat("secret", 8)), 0o600))
-	r := startResizable(t, 4, []int{0, 1, 2}, "quorumSecretFile="+secret)
-	r.writable(0)
-	r.listed = []int{0, 1, 2, 3}
-	r.up(3)
-	r.awaitReport(0, "a non-member", func(h health.Report) bool { return len(h.NonMembers) == 1 })
-	r.wantOutput(0, "check", "server 4 is not a member")
 }

@@ -33,7 +33,7 @@ var plantedBugs = []struct {
 	}},
 	// A holder takes any reply as proof that its session is alive.
 	{"renews-with-read", "isolate-holder-server", "one-holder", []patch{
-		{"lock.go", "_, err = conn.Multi(", "if PLANTED { _, err = conn.Exists(l.ctx, l.znode, false); return err }"},
+		{"renewal.go", "_, err := conn.Multi(", "if PLANTED { _, err := conn.Exists(ctx, checked.znode, false); return err }"},
 	}},
 	// Tokens start again when the empty lock directory has been deleted.
 	{"token-from-sequence", "empty-lock", "tokens", []patch{
@@ -41,7 +41,7 @@ var plantedBugs = []struct {
 	}},
 	// A contender creates a second znode after a lost reply.
 	{"forgets-lost-create", "lose-replies", "granted", []patch{
-		{"acquire.go", "if err := a.joinQueue(", "if PLANTED { a.createSent = false }"},
+		{"acquire.go", `for a.name == "" {`, "if PLANTED { a.createSent = false }"},
 	}},
 	// Waiters and watchers keep waiting for the watches of a lost connection.
 	{"ignores-reconnect", "lose-replies", "(granted|files)", []patch{
