@@ -95,13 +95,13 @@ func (c *securedCluster) run(server int, args ...string) string {
 	return out
 }
 
-// wantAllFeatures checks what the health says before any client has connected, and then that the users can write.
+// wantAllFeatures waits for the quorum without connecting a client, and then checks that the users can write.
 func (c *securedCluster) wantAllFeatures(writes ...func(*client.Conn, string) error) {
 	c.Helper()
 	for i := range 2 {
 		wait.NoError(c.T, func() error {
 			out, _ := c.command(i, "ensemble", "health") // fails, since the ensemble is degraded
-			if !strings.Contains(out, "kept at 7 by server 3 not serving") || strings.Contains(out, "do not work") {
+			if !strings.Contains(out, "degraded: 2 of 3 voters healthy") {
 				return fmt.Errorf("the health of server %d:\n%s", i+1, out)
 			}
 			return nil

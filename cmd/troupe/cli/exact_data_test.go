@@ -85,12 +85,12 @@ func TestPut_RefusesLikelyMistakes(t *testing.T) {
 }
 
 func TestPut_CreatesNothingMoreOpenThanItsParent(t *testing.T) {
-	const ann = "addauth digest ann:pw\n"
+	const ann, clearText = "addauth digest ann:pw\n", "sent in clear text"
 	cases := []scriptCase{{script: "put /open/a 1\ngetAcl /open/a", stdout: "'world,'anyone\n: cdrwa\n"}}
 	for _, perms := range []string{"cdrwa", "cdr", "c"} { // the ACL is visible, masked, and unreadable
 		root := "/" + perms
 		script := fmt.Sprintf("create %[1]s x auth::%[2]s\nput %[1]s/a/b 1\nput %[1]s/a/b 2\ncreate -p %[1]s/c/d\ncat %[1]s/a/b", root, perms)
-		cases = append(cases, scriptCase{script: ann + script, stdout: "Created " + root + "\nCreated " + root + "/c/d\n2"})
+		cases = append(cases, scriptCase{script: ann + script, stdout: "Created " + root + "\nCreated " + root + "/c/d\n2", stderr: clearText})
 		for _, znode := range []string{"/a", "/a/b", "/c"} {
 			cases = append(cases, scriptCase{script: "cat " + root + znode, stderr: "Insufficient permission", fails: true})
 		}
@@ -100,9 +100,9 @@ func TestPut_CreatesNothingMoreOpenThanItsParent(t *testing.T) {
 		{script: "put --acl world:anyone:r /drop/a 1\ncat /drop/a", stdout: "1"},
 		{script: "put --acl world:anyone:cr /drop/b/c 1\ncat /drop/b/c", stdout: "1"},
 		{script: "put --acl world:anyone /open/a 2", stderr: "want scheme:id:permissions", fails: true},
-		{script: ann + "put --acl auth::rw /open/a secret\nput --acl auth::rw /open/a again\ncat /open/a", stdout: "again"},
+		{script: ann + "put --acl auth::rw /open/a secret\nput --acl auth::rw /open/a again\ncat /open/a", stdout: "again", stderr: clearText},
 		{script: "cat /open/a", stderr: "Insufficient permission", fails: true},
-		{script: ann + "setAcl /zookeeper/quota auth::cdrwa,world:anyone:r\nsetquota -n 9 /open"},
+		{script: ann + "setAcl /zookeeper/quota auth::cdrwa,world:anyone:r\nsetquota -n 9 /open", stderr: clearText},
 		{script: "set /zookeeper/quota/open/zookeeper_limits count=1", stderr: "Insufficient permission", fails: true},
 	}...))
 }
