@@ -101,7 +101,7 @@ func (c *securedCluster) wantAllFeatures(writes ...func(*client.Conn, string) er
 	for i := range 2 {
 		wait.NoError(c.T, func() error {
 			out, _ := c.command(i, "ensemble", "health") // fails, since the ensemble is degraded
-			if !strings.Contains(out, "degraded: 2 of 3 voters healthy") {
+			if !strings.Contains(out, "server 3 is down or not connected to the leader") {
 				return fmt.Errorf("the health of server %d:\n%s", i+1, out)
 			}
 			return nil
