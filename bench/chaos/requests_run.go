@@ -146,7 +146,7 @@ func countDisconnected(ops []history.Op, except string, since time.Duration) int
 	sessions, serverOf := map[int]bool{}, map[int]string{}
 	for i := range ops {
 		switch op := &ops[i]; {
-		case op.Kind == history.Close:
+		case op.Kind == history.Close, op.IsDeliberate:
 			delete(serverOf, op.Session)
 		case op.Kind != history.ConnectionLost:
 			serverOf[op.Session] = cmp.Or(op.Server, serverOf[op.Session])

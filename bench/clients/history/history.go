@@ -112,6 +112,7 @@ type Op struct {
 	ReplyZxid       wire.Zxid     `json:"seen,omitempty"`    // the zxid in the reply's header
 	Czxid           wire.Zxid     `json:"made,omitempty"`    // czxid of the znode, or of the lock's znode for lock operations; 0 if there is none
 	Error           string        `json:"error,omitempty"`
+	IsDeliberate    bool          `json:"deliberate,omitempty"` // the client itself has caused this ConnectionLost
 }
 
 // IsWrite reports whether the operation is a write.

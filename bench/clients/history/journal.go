@@ -66,13 +66,13 @@ func (w *worker) keepJournal(ctx context.Context) error {
 func (w *worker) awaitOrGiveUp(conn *client.Conn, outstanding *sync.WaitGroup) {
 	switch {
 	case w.rnd.IntN(disconnectEvery) == 0:
-		conn.Abandon()
+		w.disconnect(conn)
 	case w.rnd.IntN(2) == 0:
 		socket := w.socket.Load()
 		delay := minGiveUpDelay + time.Duration(w.rnd.Int64N(int64(maxGiveUpDelay-minGiveUpDelay)))
 		giveUp := time.AfterFunc(delay, func() {
 			socket.lingers.Store(true)
-			conn.Abandon()
+			w.disconnect(conn)
 		})
 		defer giveUp.Stop()
 	}

@@ -46,7 +46,7 @@ func (w *worker) pipeline(ctx context.Context) error {
 		}
 	}
 	if w.rnd.IntN(disconnectEvery) == 0 {
-		conn.Abandon()
+		w.disconnect(conn)
 	}
 	outstanding.Wait()
 	return nil

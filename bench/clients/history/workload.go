@@ -185,6 +185,8 @@ func (c *Workload) Stop() ([]Op, error) {
 // worker performs one kind of operations (its workerRole), with one session at a time. When a session ends, the worker
 // opens a new one.
 type worker struct {
+	hasDisconnected atomic.Bool // the next lost connection is one that the worker has closed
+
 	*Workload
 	workerRole      workerRole
 	index           int  // number of the worker, from 0
@@ -225,13 +227,14 @@ func (w *worker) runSession(ctx context.Context) error {
 		RetryPause: w.retryPause, OnEvent: w.event, Dial: w.dial}
 	session, err := client.Open(options, func(s client.State) {
 		if s == client.Connecting {
-			w.recordEvent(Op{Kind: ConnectionLost})
+			w.recordEvent(Op{Kind: ConnectionLost, IsDeliberate: w.hasDisconnected.Swap(false)})
 		}
 	})
 	if err != nil {
 		return err
 	}
 	w.session = session
+	w.hasDisconnected.Store(false)
 	defer context.AfterFunc(w.run, session.Abandon)() // a request to a paused server would wait for the session's timeout
 	if conn, err := session.Wait(ctx); err == nil {
 		_, err = w.call(ctx, Op{Kind: CreateEphemeral, Path: fmt.Sprintf("%s/%d", liveSessionsPath, w.number), Timeout: conn.SessionTimeout()})
@@ -258,8 +261,16 @@ func endsSession(err error) bool {
 // changeServer drops the connection, so that the session connects to its next server.
 func (w *worker) changeServer(ctx context.Context) {
 	if conn, err := w.session.Wait(ctx); err == nil {
-		conn.Abandon()
+		w.disconnect(conn)
 	}
+}
+
+// disconnect closes a connection on purpose.
+func (w *worker) disconnect(conn *client.Conn) {
+	if conn.Err() == nil {
+		w.hasDisconnected.Store(true)
+	}
+	conn.Abandon()
 }
 
 // endSession ends the session according to the error of the worker's last step: it records an expiry, drops the connection,
@@ -279,6 +290,7 @@ func (w *worker) endSession(ctx context.Context, last error) error {
 	late, cancel := context.WithTimeout(w.run, closeTimeout)
 	defer cancel()
 	// If the close fails because the connection is lost, the session expires later.
+	w.hasDisconnected.Store(true) // the server hangs up after its reply
 	_, err := w.call(late, Op{Kind: Close})
 	if err == nil || isDuringFaults || w.run.Err() != nil || errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLost) {
 		return nil
