@@ -305,8 +305,7 @@ func TestOffline_DoesNotTakeARenamedSnapshotForAnEmptyTree(t *testing.T) {
 	t.Parallel()
 	m := newOfflineMachine(t)
 	m.leaveOnlyFirstSnapshot("/", "/zookeeper", "/restored")
-	m.offline(0, "Copied")
-	cmdtest.Expect(t, 1, "no transaction log", "start", m.cfg)
+	m.offline(1, "has no transaction log")
 }
 
 func TestOffline_MigratesAZooKeeperThatHasNeverHadAClient(t *testing.T) {
