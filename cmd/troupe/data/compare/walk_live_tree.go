@@ -63,6 +63,11 @@ func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (cha
 	began := t.conn.LastZxid()
 	read := func(batch []*treewalk.Entry[liveZnode]) error { return t.readNodes(ctx, batch) }
 	err = treewalk.Walk(&treewalk.Entry[liveZnode]{Path: root}, batchSize, read, func(e *treewalk.Entry[liveZnode]) error {
+		if e.Value.isUnlisted() {
+			if err := t.list(ctx, []*treewalk.Entry[liveZnode]{e}); err != nil {
+				return err
+			}
+		}
 		switch z := &e.Value; {
 		case errors.Is(z.err, wire.NoNode):
 			changed = true
@@ -90,7 +95,16 @@ func (t *liveTree) readNodes(ctx context.Context, batch []*treewalk.Entry[liveZn
 		}
 		return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}}
 	}, applyReply)
-	if err == nil && t.features&wire.FeatureListWithStatAndData != 0 {
+	if err != nil {
+		return err
+	}
+	// A long list waits for its znode's turn. Read ahead, the lists of one batch could be the whole tree.
+	const longList = 200
+	return t.list(ctx, slices.DeleteFunc(slices.Clone(batch), func(e *treewalk.Entry[liveZnode]) bool { return e.Value.stat.NumChildren >= longList }))
+}
+
+func (t *liveTree) list(ctx context.Context, batch []*treewalk.Entry[liveZnode]) (err error) {
+	if t.features&wire.FeatureListWithStatAndData != 0 {
 		err = treewalk.Pipeline(ctx, t.conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 			if !e.Value.isUnlisted() {
 				return nil
