@@ -132,7 +132,7 @@ func (m *stallMonitor) isUnavailable() bool { return m.verdict.Load().Unavailabl
 
 func (m *stallMonitor) roleMayBeStale() bool { return m.verdict.Load().RoleMayBeStale }
 
-// maxReplicaStop is how long a failed replica may take to stop. It serves nobody meanwhile, so a restart of the process costs little.
+// maxReplicaStop is how long a failed replica may take to stop. It answers no client meanwhile, so a restart of the process costs little.
 const maxReplicaStop = 10 * time.Second
 
 func (m *stallMonitor) setStoppingAfterFailure(isStopping bool) {

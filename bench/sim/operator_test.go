@@ -142,7 +142,7 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 2, true}, {CloneAtSameAddress, 2, true}}}},
 		"a member meets another ensemble after an interrupted sync": {25730,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RollingRestart, 0, false}, {WipeDisk, 0, true}}}},
-		"two strangers stand beside a serving majority": {989428176, &OperatorPlan{Static, 5, []OperatorError{
+		"two servers with unrelated data stand beside a serving majority": {989428176, &OperatorPlan{Static, 5, []OperatorError{
 			{RunStandalone, 2, false}, {ScaleUp, 2, false}, {RunStandalone, 4, false},
 		}}},
 		"a clone's split brain leaves an acknowledged tail": {989427336, &OperatorPlan{Static, 3, []OperatorError{

@@ -62,8 +62,8 @@ func (s *settings) has(key string) bool {
 }
 
 // leaderWait returns actors.Options.MaxLeaderWait. The default syncLimit is long only for the sake of a busy machine, and
-// a test that waits for a disconnection should not pay for that. On 0.11.0, the wait varied from 2 to 8 s, so tests exist that
-// expect to keep a connection for three or four seconds, and others that expect to lose it within five or ten.
+// a test that waits for a disconnection should not pay for that. Some tests expect to keep a connection for three or
+// four seconds, and others expect to lose it within five or ten.
 func (s *settings) leaderWait(c *config.Config) time.Duration {
 	if s.has("syncLimit") {
 		return 0

@@ -15,8 +15,6 @@ import (
 //	leader to a learner that joins   a SessionMovedNotice for session 0, which asks it to echo all notices
 //	leader to the previous server    the usual notice; the echo proves that the older connection is closed
 //	leader to the new server         a notice for session 0 with the new generation, before the OpenSessionReply: no claim is needed
-//
-// Releases up to 0.11.0 ignore these notices and send none, so their moves are claimed.
 
 // heldResumption is a reply that waits for the echo from the session's previous server.
 type heldResumption struct {

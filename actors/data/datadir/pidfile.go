@@ -104,8 +104,7 @@ func lockPidFile(dataDir string) (*os.File, error) {
 	}
 }
 
-// lockOffset is where the locked range of the pid file begins. On SMB, nobody else could read a locked pid. The range
-// has no end, so it conflicts with the lock of releases before 0.7.0, which is on the whole file.
+// lockOffset is where the locked range of the pid file begins. On SMB, nobody else could read a locked pid.
 const lockOffset = 1 << 30
 
 func lock(f *os.File, dataDir string) error {

@@ -13,8 +13,8 @@ import (
 )
 
 // Linked servers query each other every few seconds, and a TLS handshake costs far more than a query. So both keep the
-// connection of a query open, one in each direction. Nothing on the wire says so: releases up to 0.7.0 close it, and the
-// caller then dials again.
+// connection of a query open, one in each direction. Nothing on the wire says so: if the callee has closed it, the
+// caller dials again.
 //
 // Invariant: a kept connection ends with its link, so revoked credentials do not last longer in it.
 
