@@ -66,7 +66,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: stable
-      - run: go test -count=1 ./...
+      - run: go test -count=1 -tags integration ./...
 
   macos:
     name: macOS
@@ -77,4 +77,4 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: go test -count=1 ./...
+      - run: go test -count=1 -tags integration ./...

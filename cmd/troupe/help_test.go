@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -71,7 +73,7 @@ func TestHelp_CommandReferenceListsEveryCommand(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(text) != want {
-		t.Errorf("%s is out of date; regenerate it with: go test ./cmd/troupe -run CommandReference -update-commands", file)
+		t.Errorf("%s is out of date; regenerate it with: go test -tags integration ./cmd/troupe -run CommandReference -update-commands", file)
 	}
 }
 

@@ -34,7 +34,7 @@ func testMutants(dir, pattern string, mutants []mutant, onSurvivor func(mutant))
 		return err
 	}
 	binary := filepath.Join(work, "test")
-	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary, "./"+dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "test", "-c", "-tags=integration", "-vet=off", "-overlay", overlay, "-o", binary, "./"+dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	if _, err := os.Stat(binary); errors.Is(err, fs.ErrNotExist) {

@@ -3,6 +3,6 @@
 //
 // TestMatrix_EveryCorruptedFileIsRepairedOrRefused runs a seeded sample of file × fault × victim × stop. All cells, or those of one kind:
 //
-//	go test ./bench/tests/damage -run Matrix -timeout 2h -args -cells 0
-//	go test ./bench/tests/damage -run 'Matrix/standalone/log_journal' -args -cells 0 -seed 7
+//	go test -tags integration ./bench/tests/damage -run Matrix -timeout 2h -args -cells 0
+//	go test -tags integration ./bench/tests/damage -run 'Matrix/standalone/log_journal' -args -cells 0 -seed 7
 package damage

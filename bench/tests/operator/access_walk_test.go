@@ -1,3 +1,5 @@
+//go:build integration
+
 package operator
 
 import (
@@ -103,7 +105,7 @@ func describeRoute(methodAndPath string) (r route, known bool) {
 // a caller is shown or changes beyond the rights of a plain client with the same credentials needs an administrator, or one
 // of the exceptions in mayUse and newCaller.
 //
-// The results are the manual's access matrix. Regenerate it with: go test ./bench/tests/operator -run TestAccess_TheAdminPort -update
+// The results are the manual's access matrix. Regenerate it with: go test -tags integration ./bench/tests/operator -run TestAccess_TheAdminPort -update
 func TestAccess_TheAdminPortGivesNoMoreThanTheClientPort(t *testing.T) {
 	t.Parallel()
 	var m accessMatrix

@@ -1,3 +1,5 @@
+//go:build integration
+
 package live
 
 import (
@@ -85,7 +87,7 @@ func runSeed(t *testing.T, seed uint64) {
 		r.ClientClassPath = classes + ":" + servertest.ClassPath(t)
 	}
 	if out, err := inOwnProcess(t, r); err != nil {
-		t.Fatalf("%+v\n%s\nto repeat: TROUPE_TAKEOVER_SEED=%d TROUPE_TAKEOVER_SEEDS=1 go test ./bench/tests/takeover/live -run /seed", p, out, seed)
+		t.Fatalf("%+v\n%s\nto repeat: TROUPE_TAKEOVER_SEED=%d TROUPE_TAKEOVER_SEEDS=1 go test -tags integration ./bench/tests/takeover/live -run /seed", p, out, seed)
 	}
 	t.Logf("passed: %+v", p)
 }

@@ -1,4 +1,4 @@
-// Package license embeds the licences of Troupe and of all linked modules. 'go test ./cmd/troupe/commands/helpcmd/license -update'
+// Package license embeds the licences of Troupe and of all linked modules. 'go test -tags integration ./cmd/troupe/commands/helpcmd/license -update'
 // regenerates the latter.
 package license
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 package license
 
 import (
@@ -60,7 +62,7 @@ func TestText_IncludesLicenseOfEveryLinkedModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got != want {
-		t.Error("the linked modules have changed: go test ./cmd/troupe/commands/helpcmd/license -update")
+		t.Error("the linked modules have changed: go test -tags integration ./cmd/troupe/commands/helpcmd/license -update")
 	}
 }
 

@@ -1,4 +1,6 @@
-package actors
+//go:build integration
+
+package architecture
 
 import (
 	"go/ast"
@@ -16,7 +18,7 @@ import (
 func TestArch_DocCommentsStartWithTheDeclaredName(t *testing.T) {
 	t.Parallel()
 	looked := 0
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
 			return err
 		}

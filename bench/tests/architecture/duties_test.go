@@ -1,4 +1,6 @@
-package actors
+//go:build integration
+
+package architecture
 
 import (
 	"go/ast"

@@ -1,4 +1,6 @@
-package actors
+//go:build integration
+
+package architecture
 
 import (
 	"go/ast"
@@ -54,9 +56,9 @@ const unsafeException = "actors/protoactor/remote_start_race.go"
 
 // rawSyscallFiles share their own buffers with the kernel.
 var rawSyscallFiles = []string{
-	"../cmd/troupe/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
-	"../cmd/troupe/wrapped/inherited_linux.go",       // x/sys/unix has neither sigaction nor fork
-	"../wire/recipe/lease_clock_linux.go",            // programs that import the package need no other module in their go.sum
+	root + "/cmd/troupe/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
+	root + "/cmd/troupe/wrapped/inherited_linux.go",       // x/sys/unix has neither sigaction nor fork
+	root + "/wire/recipe/lease_clock_linux.go",            // programs that import the package need no other module in their go.sum
 }
 
 // TestArch_NoAccessToOtherModulesInternals forbids unsafe, linkname and reflection on unexported fields, in all files,
@@ -64,7 +66,7 @@ var rawSyscallFiles = []string{
 func TestArch_NoAccessToOtherModulesInternals(t *testing.T) {
 	t.Parallel()
 	looked, found := 0, false
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
@@ -74,7 +76,7 @@ func TestArch_NoAccessToOtherModulesInternals(t *testing.T) {
 		}
 		looked++
 		why := internalAccess(f, slices.Contains(rawSyscallFiles, filepath.ToSlash(path)))
-		if path == filepath.Join("..", unsafeException) {
+		if path == filepath.Join(root, unsafeException) {
 			found = why != "" && f.Comments[0].List[0].Text == "//go:build race"
 		} else if why != "" {
 			t.Errorf("%s %s", path, why)
@@ -143,7 +145,7 @@ func TestArch_NoTypeAliases(t *testing.T) {
 func TestArch_FilesAreShort(t *testing.T) {
 	const longest = 500
 	looked := 0
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}

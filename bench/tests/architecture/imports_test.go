@@ -1,4 +1,6 @@
-package actors
+//go:build integration
+
+package architecture
 
 import (
 	"encoding/json"
@@ -16,6 +18,9 @@ import (
 	"troupe/actors/actortest/testcache"
 	"troupe/actors/telemetry/version"
 )
+
+// root is the top of the repository.
+const root = "../../.."
 
 // pkg is a package as 'go list' describes it.
 type pkg struct {
@@ -53,7 +58,7 @@ func module(t *testing.T) map[string]*pkg {
 
 var listed = sync.OnceValues(func() (map[string]*pkg, error) {
 	cmd := exec.Command("go", "list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles,Imports,Deps,Module", "./...")
-	cmd.Dir = ".."
+	cmd.Dir = root
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
