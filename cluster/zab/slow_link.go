@@ -209,6 +209,9 @@ func (l *Leader) bestLinkRate() (rate int) {
 
 // probeFoundFasterQuorum reports whether writes still wait for this server's links, and the servers that have passed the
 // probe could elect a leader. They need not be learners any more: a congested link may have timed out meanwhile.
+//
+// A probe that passes after the backlog has drained proves nothing: the same happens when the whole network returns from an
+// outage. So a leader whose links need just over slowLinkDelay for each batch may stay, and commit at the links' speed.
 func (l *Leader) probeFoundFasterQuorum() bool {
 	r := l.prober.result
 	if len(r.Reached) == 0 || slices.Contains(r.Reached, l.o.Self) {

@@ -176,6 +176,26 @@ func TestLeader_StaysIfTheFollowersWritesNoLongerWait(t *testing.T) {
 	}
 }
 
+// Each backlog ends while its probe runs. A slow port under bursts looks like that, and so does a flapping network, in which
+// an election would help nobody. The leader steps down once a backlog outlasts a probe.
+func TestLeader_StaysWhileEachBacklogEndsBeforeItsProbe(t *testing.T) {
+	r := withWriteInFlight(t)
+	slow := backlog.Estimate{Delay: slowLinkDelay, SendRate: 107_000}
+	probe := func() LinksProbed {
+		p := firstEffect[ProbeLinks](r.step(LinkBacklog{2, slow}).step(LinkBacklog{3, slow}).step(Tick{}).out)
+		if p == nil {
+			t.Fatalf("effects = %v, want a probe", r.out)
+		}
+		return LinksProbed{From: p.From, Reached: p.To}
+	}
+	for range 3 {
+		passed := probe()
+		wantEffect[RoleEnded](t, r.step(LinkBacklog{Peer: 2}).step(LinkBacklog{Peer: 3}).step(passed).out, false)
+		r.step(Tick{})
+	}
+	wantEffect[RoleEnded](t, r.step(probe()).out, true)
+}
+
 func TestLeader_DoesNotBlameItsPortAfterAProbeThatLeftItOut(t *testing.T) {
 	r := withWriteInFlight(t)
 	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
