@@ -138,7 +138,8 @@ func (p *Plan) changeEach(ctx context.Context, znodes []*znode) error {
 		batch[i] = &treewalk.Entry[*znode]{Path: z.path, Value: z}
 	}
 	var failure error
-	err := treewalk.Pipeline(ctx, p.conn, batch,
+	defer context.AfterFunc(ctx, p.conn.Abandon)() // fails the outstanding requests, which then count as unknown
+	err := treewalk.Pipeline(context.WithoutCancel(ctx), p.conn, batch,
 		func(e *treewalk.Entry[*znode]) []wire.Request {
 			ops := p.requests(e.Value)
 			if len(ops) > 1 {
@@ -149,7 +150,7 @@ func (p *Plan) changeEach(ctx context.Context, znodes []*znode) error {
 		func(e *treewalk.Entry[*znode], reply client.Reply) {
 			failure = cmp.Or(failure, p.record(e.Path, outcomeOf(reply)))
 		})
-	return cmp.Or(failure, err)
+	return cmp.Or(failure, err, context.Cause(ctx))
 }
 
 // outcomeOf returns a request's error. A multi has it in the result of the operation that has failed.

@@ -135,8 +135,13 @@ type reading struct {
 func (e Edit) Survey(ctx context.Context, conn *client.Conn) (*Plan, error) {
 	p := &Plan{edit: e, conn: conn, Totals: Totals{Kept: map[Reason]int{}}}
 	root := &znode{path: e.Root, parent: &znode{allowsChildDeletes: e.MayDeleteRoot}}
-	if err := Walk(root, BreadthFirst, batchSize, func(batch []*znode) ([]*znode, error) { return p.expand(ctx, batch) }); err != nil {
-		return p, err
+	for pending := []*znode{root}; len(pending) > 0; {
+		size := min(batchSize, len(pending))
+		children, err := p.expand(ctx, pending[:size])
+		if err != nil {
+			return p, err
+		}
+		pending = append(pending[size:], children...)
 	}
 	p.decide()
 	return p, nil

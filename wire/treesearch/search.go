@@ -3,6 +3,7 @@
 package treesearch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,13 +13,8 @@ import (
 	"troupe/wire/treewalk"
 )
 
-const (
-	// batchSize is the number of outstanding requests.
-	batchSize = 32
-	// maxReadAhead is the number of children up to which a znode is listed ahead of its turn. A wider one is listed only
-	// when the search enters it, so the search holds long lists only for the ancestors of its position.
-	maxReadAhead = 64
-)
+// defaultBatchSize keeps the work between two calls of OnProgress short, even if each value has to be unpacked.
+const defaultBatchSize = 32
 
 // Match is a znode that a search has found.
 type Match struct {
@@ -43,6 +39,8 @@ type Search struct {
 	Root    string
 	Limit   int // of the matches; 0 for none
 	OnMatch func(Match) error
+	// BatchSize is the number of znodes that are read at a time; 0 for a default that suits a server nearby.
+	BatchSize int
 	// OnProgress is called before each batch of requests.
 	OnProgress func(Totals) error
 }
@@ -56,8 +54,9 @@ func (s Search) Run(ctx context.Context, conn *client.Conn) (Totals, error) {
 	if err != nil {
 		return Totals{}, err
 	}
-	w := &walk{Search: s, matcher: m, ctx: ctx, conn: conn}
-	err = treewalk.Walk(&treewalk.Entry[znode]{Path: s.Root}, batchSize, w.read, w.visit)
+	s.BatchSize = cmp.Or(s.BatchSize, defaultBatchSize)
+	w := &walk{Search: s, matcher: m, ctx: ctx, conn: conn, maxReadAhead: int32(max(s.BatchSize/2, 64))}
+	err = treewalk.Walk(&treewalk.Entry[znode]{Path: s.Root}, s.BatchSize, w.read, w.visit)
 	if errors.Is(err, errLimit) {
 		w.totals.Limited = true
 		return w.totals, nil
@@ -79,46 +78,33 @@ type walk struct {
 	ctx     context.Context
 	conn    *client.Conn
 	totals  Totals
+	// maxReadAhead is the number of children up to which a znode is listed ahead of its turn. A wider one is listed only
+	// when the search enters it, so the search holds long lists only for the ancestors of its position.
+	maxReadAhead int32
 }
 
 func (w *walk) read(batch []*treewalk.Entry[znode]) error {
 	if err := w.OnProgress(w.totals); err != nil {
 		return err
 	}
-	if err := w.pipeline(batch, w.readRequest); err != nil {
+	if err := treewalk.Pipeline(w.ctx, w.conn, batch, statRequest, w.onReply); err != nil {
 		return err
 	}
-	return w.pipeline(batch, listRequest)
+	return treewalk.Pipeline(w.ctx, w.conn, batch, w.readRequests, w.onReply)
 }
 
-func (w *walk) readRequest(e *treewalk.Entry[znode]) []wire.Request {
-	if w.matcher.needsData(e.Path) {
-		return []wire.Request{&wire.GetData{Path: e.Path}}
-	}
+func statRequest(e *treewalk.Entry[znode]) []wire.Request {
 	return []wire.Request{&wire.Exists{Path: e.Path}}
 }
 
-func listRequest(e *treewalk.Entry[znode]) []wire.Request {
-	if e.Value.children == 0 || e.Value.children > maxReadAhead {
-		return nil
+func (w *walk) readRequests(e *treewalk.Entry[znode]) (requests []wire.Request) {
+	if e.Value.err == nil && w.matcher.needsData(e.Path) {
+		requests = append(requests, &wire.GetData{Path: e.Path})
 	}
-	return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
-}
-
-// pipeline leaves a cancelled batch to finish in the background. treewalk.Pipeline would close the connection, which
-// belongs to the shell's session.
-func (w *walk) pipeline(batch []*treewalk.Entry[znode], requests func(*treewalk.Entry[znode]) []wire.Request) error {
-	if err := w.ctx.Err(); err != nil {
-		return err
+	if e.Value.children > 0 && e.Value.children <= w.maxReadAhead {
+		requests = append(requests, &wire.GetChildren{Path: e.Path, WithStat: true})
 	}
-	done := make(chan error, 1)
-	go func() { done <- treewalk.Pipeline(context.WithoutCancel(w.ctx), w.conn, batch, requests, w.onReply) }()
-	select {
-	case err := <-done:
-		return err
-	case <-w.ctx.Done():
-		return w.ctx.Err()
-	}
+	return requests
 }
 
 func (w *walk) onReply(e *treewalk.Entry[znode], reply client.Reply) {
@@ -130,8 +116,10 @@ func (w *walk) onReply(e *treewalk.Entry[znode], reply client.Reply) {
 	switch body := body.(type) {
 	case *wire.StatReply:
 		e.Value.children = body.Stat.NumChildren
+		if w.matcher.needsData(e.Path) {
+			e.DataLength = body.Stat.DataLength
+		}
 	case *wire.DataReply:
-		e.Value.children = body.Stat.NumChildren
 		e.Value.content = w.matcher.matchContent(body.Data)
 	case *wire.NamesStatReply:
 		slices.Sort(body.Names)
@@ -144,7 +132,7 @@ func (w *walk) onReply(e *treewalk.Entry[znode], reply client.Reply) {
 func (w *walk) visit(e *treewalk.Entry[znode]) error {
 	z := e.Value
 	var names []string
-	if z.children > maxReadAhead {
+	if z.children > w.maxReadAhead {
 		names, _, z.err = w.conn.Children(w.ctx, e.Path, false)
 	}
 	switch {
@@ -182,12 +170,12 @@ func (w *walk) report(m Match) error {
 // walkChildren searches the children of a wide znode, a few at a time, because an entry takes more memory than a name.
 func (w *walk) walkChildren(path string, names []string) error {
 	slices.Sort(names)
-	for some := range slices.Chunk(names, maxReadAhead) {
+	for some := range slices.Chunk(names, 2*w.BatchSize) {
 		parent := &treewalk.Entry[znode]{Path: path}
 		for _, name := range some {
 			parent.AddChild(name)
 		}
-		if err := treewalk.WalkBelow(parent, batchSize, w.read, w.visit); err != nil {
+		if err := treewalk.WalkBelow(parent, w.BatchSize, w.read, w.visit); err != nil {
 			return err
 		}
 	}

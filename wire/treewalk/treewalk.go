@@ -16,6 +16,8 @@ import (
 type Entry[T any] struct {
 	Path  string
 	Value T
+	// DataLength is set by a caller that knows it, and is going to read the data: see Pipeline.
+	DataLength int32
 
 	read     bool
 	children []*Entry[T]
@@ -28,7 +30,7 @@ func (e *Entry[T]) AddChild(name string) *Entry[T] {
 	return child
 }
 
-// readAheadBatches limits what is read before the next znode is visited, and with it the memory of a walk.
+// readAheadBatches limits how far beyond the next znode a walk looks for unread ones, and with it the memory of a walk.
 const readAheadBatches = 4
 
 // Walk visits root and its descendants depth first. It calls read for up to batchSize entries at a time, which fills in
@@ -60,46 +62,89 @@ func WalkBelow[T any](parent *Entry[T], batchSize int, read func([]*Entry[T]) er
 	return nil
 }
 
-// readAhead reads the entries at the top of the stack, and then their descendants, level by level.
+// readAhead reads the unread entries that will be visited next. It looks below those that are read already, or a tree with
+// ten children in each znode would be read ten at a time.
 func readAhead[T any](stack []*Entry[T], batchSize int, read func([]*Entry[T]) error) error {
-	var queue []*Entry[T]
-	for i := len(stack) - 1; i >= 0 && len(queue) < batchSize && !stack[i].read; i-- {
-		queue = append(queue, stack[i])
-	}
-	for done := 0; done < len(queue); {
-		batch := queue[done:min(done+batchSize, len(queue))]
-		if err := read(batch); err != nil {
-			return err
-		}
-		done += len(batch)
-		for _, e := range batch {
+	var batch []*Entry[T]
+	passed := 0
+	var collect func(*Entry[T]) (more bool)
+	collect = func(e *Entry[T]) bool {
+		if !e.read {
 			e.read = true
-			queue = append(queue, e.children[:min(len(e.children), readAheadBatches*batchSize-len(queue))]...)
+			batch = append(batch, e)
+			return len(batch) < batchSize
 		}
-	}
-	return nil
-}
-
-// Pipeline sends the requests for all entries of a batch at once, and waits for the replies. It calls onReply for each,
-// one at a time and in order; a reply is valid only during that call. If ctx ends first, Pipeline closes the connection.
-func Pipeline[T any](ctx context.Context, conn *client.Conn, batch []*Entry[T],
-	requests func(*Entry[T]) []wire.Request, onReply func(*Entry[T], client.Reply)) error {
-	defer context.AfterFunc(ctx, conn.Abandon)() // fails the outstanding requests
-	var outstanding sync.WaitGroup
-	defer outstanding.Wait()
-	for _, e := range batch {
-		for _, request := range requests(e) {
-			outstanding.Add(1)
-			err := conn.Go(request, func(reply client.Reply) {
-				defer outstanding.Done()
-				onReply(e, reply)
-			})
-			if err != nil {
-				outstanding.Done()
-				return err
+		for _, child := range e.children {
+			if !collect(child) {
+				return false
 			}
 		}
+		passed++
+		return passed < readAheadBatches*batchSize
 	}
-	outstanding.Wait()
+	for _, e := range slices.Backward(stack) {
+		if !collect(e) {
+			break
+		}
+	}
+	return read(batch)
+}
+
+// Sender is a client.Conn or a client.Session.
+type Sender interface {
+	Go(wire.Request, func(client.Reply)) error
+}
+
+// maxOutstandingBytes limits the data that a Pipeline has asked for. Apache ZooKeeper keeps unsent replies in its heap, and the
+// reply to a ping waits behind them.
+const maxOutstandingBytes = 4 << 20
+
+// Pipeline sends the requests for all entries of a batch at once, as far as their DataLength allows, and waits for the
+// replies. It calls onReply for each, one at a time and in order; a reply is valid only during that call. If ctx ends first,
+// the remaining replies are ignored, and the connection stays usable.
+func Pipeline[T any](ctx context.Context, conn Sender, batch []*Entry[T],
+	requests func(*Entry[T]) []wire.Request, onReply func(*Entry[T], client.Reply)) error {
+	var mu sync.Mutex // keeps onReply from running after the return
+	returned := false
+	defer func() {
+		mu.Lock()
+		defer mu.Unlock()
+		returned = true
+	}()
+	for len(batch) > 0 && ctx.Err() == nil {
+		var outstanding sync.WaitGroup
+		var err error
+		for bytes := 0; len(batch) > 0 && bytes < maxOutstandingBytes && err == nil; batch = batch[1:] {
+			e := batch[0]
+			bytes += int(e.DataLength)
+			for _, request := range requests(e) {
+				outstanding.Add(1)
+				err = conn.Go(request, func(reply client.Reply) {
+					defer outstanding.Done()
+					mu.Lock()
+					defer mu.Unlock()
+					if !returned {
+						onReply(e, reply)
+					}
+				})
+				if err != nil {
+					outstanding.Done()
+					break
+				}
+			}
+		}
+		answered := make(chan struct{})
+		go func() {
+			outstanding.Wait()
+			close(answered)
+		}()
+		select {
+		case <-answered:
+		case <-ctx.Done():
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return context.Cause(ctx)
 }

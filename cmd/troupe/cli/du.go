@@ -5,27 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"troupe/wire"
-	"troupe/wire/treewalk"
 )
-
-// duInFlight is the maximum number of outstanding reads of the du command.
-const duInFlight = 32
 
 // subtreeSize is the size of a subtree.
 type subtreeSize struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"`
 	Znodes int64  `json:"znodes"`
-}
-
-// duZnode is what the du command has read of a znode.
-type duZnode struct {
-	subtree *subtreeSize // the total to which its size is added; nil for the root
-	stat    wire.Stat
-	err     error
 }
 
 // du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports each
@@ -64,49 +52,29 @@ func du(c *invocation) error {
 // it lacks permission to read.
 func (c *invocation) addSubtreeSizes(root string) (total subtreeSize, subtrees []*subtreeSize, denied int, err error) {
 	total, subtrees = subtreeSize{Path: root}, []*subtreeSize{}
-	err = treewalk.Walk(&treewalk.Entry[duZnode]{Path: root}, duInFlight, c.readSizes, func(e *treewalk.Entry[duZnode]) error {
-		z := e.Value
-		if z.subtree != nil && z.subtree.Path == e.Path {
-			subtrees = append(subtrees, z.subtree)
+	err = (&lister{invocation: c}).walk(root, func(path string, z listing) error {
+		if parent, _ := wire.SplitPath(path); parent == root && path != root {
+			subtrees = append(subtrees, &subtreeSize{Path: path})
 		}
 		switch {
 		case z.err == nil:
-			total.add(z.stat)
-			if z.subtree != nil {
-				z.subtree.add(z.stat)
+			total.add(z.dataLength)
+			if path != root {
+				subtrees[len(subtrees)-1].add(z.dataLength)
 			}
-		case e.Path != root && errors.Is(z.err, wire.NoNode): // deleted meanwhile
-		case e.Path != root && errors.Is(z.err, wire.NoAuth):
+		case path != root && errors.Is(z.err, wire.NoNode): // deleted meanwhile
+		case path != root && errors.Is(z.err, wire.NoAuth):
 			denied++
-			c.warn(zkCliError(z.err, e.Path).Error())
+			c.warn(zkCliError(z.err, path).Error())
 		default:
-			return zkCliError(z.err, e.Path)
+			return zkCliError(z.err, path)
 		}
 		return nil
 	})
 	return total, subtrees, denied, err
 }
 
-func (u *subtreeSize) add(znode wire.Stat) {
-	u.Bytes += int64(znode.DataLength)
+func (u *subtreeSize) add(dataLength int32) {
+	u.Bytes += int64(dataLength)
 	u.Znodes++
-}
-
-func (c *invocation) readSizes(batch []*treewalk.Entry[duZnode]) error {
-	var reads sync.WaitGroup
-	for _, e := range batch {
-		reads.Go(func() {
-			var names []string
-			names, e.Value.stat, e.Value.err = c.Children(c.ctx, e.Path, false)
-			for _, name := range names {
-				child := e.AddChild(name)
-				child.Value.subtree = e.Value.subtree
-				if child.Value.subtree == nil {
-					child.Value.subtree = &subtreeSize{Path: child.Path}
-				}
-			}
-		})
-	}
-	reads.Wait()
-	return nil
 }

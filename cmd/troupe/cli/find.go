@@ -13,6 +13,7 @@ func find(c *invocation) error {
 	if err != nil {
 		return err
 	}
+	search.BatchSize = walkBatchSize
 	search.OnProgress = func(treesearch.Totals) error { return c.out.flush() }
 	search.OnMatch = func(m treesearch.Match) error {
 		if c.shell.json { // a list in the result would come late, and grow without a bound

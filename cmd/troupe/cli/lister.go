@@ -1,90 +1,116 @@
 package cli
 
 import (
-	"errors"
+	"slices"
+	"strings"
 
 	"troupe/wire"
 	"troupe/wire/client"
-	"troupe/wire/treeedit"
+	"troupe/wire/treewalk"
 )
+
+// walkBatchSize is the number of znodes that a command reads at a time.
+const walkBatchSize = 500
 
 // maxPrefetch limits the number of znodes in one recursive list request. That bounds the shell's memory, and the time
 // for which the request delays writes on the server.
 const maxPrefetch = 1 << 21
 
-// lister lists children for commands that walk a tree. If the server supports recursive lists, it prefetches whole
-// subtrees. Its results, errors included, equal those of one getChildren per znode.
+// lister lists the znodes of a subtree. Its results, errors included, equal those of one getChildren per znode.
 type lister struct {
 	*invocation
 	setsWatches bool
-	conn        *client.Conn        // the connection whose server features are cached in the next field
-	features    wire.Features       // without recursive lists, each znode is listed separately
-	prefetched  map[string][]string // prefetched child names, by parent path
+	sortsNames  bool
+	features    wire.Features       // known after prefetch
+	prefetched  map[string][]string // the names of children by parent, without the leaves; nil unless prefetch has succeeded
 }
 
-// newLister returns a lister, and asks the server whether it supports recursive lists. If the caller wants watches,
-// recursive lists are not used, because they set none.
-func (c *invocation) newLister(watch bool) *lister {
-	l := &lister{invocation: c, setsWatches: watch, prefetched: map[string][]string{}}
-	if watch {
-		return l
-	}
-	if conn, err := c.Wait(c.ctx); err == nil {
-		l.conn = conn
-		l.features, _ = conn.Features(c.ctx) // on error, assume no features; later requests report the error
-	}
-	return l
+// listing is the outcome of a getChildren.
+type listing struct {
+	names      []string
+	dataLength int32 // unknown after prefetch
+	err        error
 }
 
-// children returns the names of a znode's children, in no order.
-func (l *lister) children(path string) ([]string, error) {
-	if _, known := l.prefetched[path]; !known && l.features&wire.FeatureGetChildrenRecursive != 0 {
-		if err := l.prefetch(path); errors.Is(err, client.ErrConnectionLost) {
-			return nil, err
-		}
+// prefetch lists a whole subtree with one request, if the server supports that. Such a list silently omits unreadable
+// znodes, so it is used only if its length matches the descendant count. After an error, the walk meets that error itself,
+// or does without the list.
+func (l *lister) prefetch(root string) {
+	conn, err := l.Wait(l.ctx)
+	if err != nil || l.setsWatches {
+		return
 	}
-	if names, known := l.prefetched[path]; known {
-		delete(l.prefetched, path)
-		return names, nil
+	l.features, _ = conn.Features(l.ctx)
+	if l.features&wire.FeatureGetChildrenRecursive == 0 {
+		return
 	}
-	names, _, err := l.Children(l.ctx, path, l.setsWatches)
-	return names, err
-}
-
-// prefetch caches the children of a znode and of all its descendants. A recursive list silently omits unreadable
-// znodes, so it is used only if its length matches the descendant count. Otherwise each child's subtree is tried
-// separately.
-func (l *lister) prefetch(path string) error {
-	count, err := l.conn.AllChildrenNumber(l.ctx, path)
-	if err != nil || count > maxPrefetch {
-		return err
+	count, err := conn.AllChildrenNumber(l.ctx, root)
+	if err != nil || count == 0 || count > maxPrefetch {
+		return
 	}
-	var below []string
-	if count > 0 {
-		below, err = l.conn.ListRecursive(l.ctx, path, count+1)
-		if err != nil || len(below) != count {
-			return err
-		}
+	below, err := conn.ListRecursive(l.ctx, root, count+1)
+	if err != nil || len(below) != count {
+		return
 	}
-	l.prefetched[path] = nil
-	for _, p := range below { // parents come before their children
+	l.prefetched = map[string][]string{}
+	for _, p := range below {
 		parent, name := wire.SplitPath(p)
-		l.prefetched[parent], l.prefetched[p] = append(l.prefetched[parent], name), nil
+		l.prefetched[parent] = append(l.prefetched[parent], name)
 	}
-	return nil
 }
 
-// breadthFirst returns path and all paths below it, parents before their children.
-func (l *lister) breadthFirst(path string) ([]string, error) {
-	var tree []string
-	err := treeedit.Walk(path, treeedit.BreadthFirst, 1, func(parents []string) (children []string, _ error) {
-		parent := parents[0]
-		tree = append(tree, parent)
-		names, err := l.children(parent)
-		for _, name := range names {
-			children = append(children, childPath(parent, name))
-		}
-		return children, zkCliError(err, parent)
+// walk visits root and its descendants depth first.
+func (l *lister) walk(root string, visit func(path string, z listing) error) error {
+	if _, err := l.Wait(l.ctx); err != nil {
+		return zkCliError(err, root)
+	}
+	batchSize := walkBatchSize
+	if l.prefetched != nil {
+		batchSize = 1 // reading ahead would only take memory
+	}
+	err := treewalk.Walk(&treewalk.Entry[listing]{Path: root}, batchSize, l.read, func(e *treewalk.Entry[listing]) error {
+		return visit(e.Path, e.Value)
 	})
-	return tree, err
+	return zkCliError(err, root)
+}
+
+func (l *lister) read(batch []*treewalk.Entry[listing]) error {
+	if l.prefetched != nil {
+		l.addChildren(batch[0], l.prefetched[batch[0].Path])
+		return l.ctx.Err()
+	}
+	return treewalk.Pipeline(l.ctx, l.Session, batch, func(e *treewalk.Entry[listing]) []wire.Request {
+		return []wire.Request{&wire.GetChildren{Path: e.Path, Watch: l.setsWatches, WithStat: true}}
+	}, func(e *treewalk.Entry[listing], reply client.Reply) {
+		var body wire.Body
+		body, e.Value.err = reply.Body()
+		if list, ok := body.(*wire.NamesStatReply); ok {
+			e.Value.dataLength = list.Stat.DataLength
+			l.addChildren(e, list.Names)
+		}
+	})
+}
+
+func (l *lister) addChildren(e *treewalk.Entry[listing], names []string) {
+	if l.sortsNames {
+		slices.Sort(names)
+	}
+	e.Value.names = names
+	for _, name := range names {
+		e.AddChild(name)
+	}
+}
+
+// breadthFirst returns root and all paths below it in zkCli's order, which shows in the watch events of a deletion.
+func (l *lister) breadthFirst(root string) ([]string, error) {
+	var levels [][]string
+	err := l.walk(root, func(path string, z listing) error {
+		level := strings.Count(strings.TrimSuffix(path, "/"), "/") - strings.Count(strings.TrimSuffix(root, "/"), "/")
+		if level == len(levels) {
+			levels = append(levels, nil)
+		}
+		levels[level] = append(levels[level], path)
+		return zkCliError(z.err, path)
+	})
+	return slices.Concat(levels...), err
 }

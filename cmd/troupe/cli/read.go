@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -8,7 +9,6 @@ import (
 	"strings"
 
 	"troupe/wire"
-	"troupe/wire/treeedit"
 )
 
 var readCommands = map[string]command{
@@ -51,12 +51,7 @@ func ls(c *invocation) error {
 		return err
 	}
 	if c.hasFlag('R') {
-		c.setField("paths", []any{})
-		return c.visit(path, c.newLister(c.hasFlag('w')), func(p, shown string) error {
-			c.line("%s", shown)
-			c.add("paths", p)
-			return nil
-		})
+		return lsRecursive(c, path)
 	}
 	children, st, err := c.Children(c.ctx, path, c.hasFlag('w'))
 	if err != nil {
@@ -71,34 +66,32 @@ func ls(c *invocation) error {
 	return nil
 }
 
-// visit calls the callback for a znode and each descendant, children before grandchildren. The callback gets each path
-// and its printable form. Znodes that are deleted concurrently may be skipped.
-func (c *invocation) visit(path string, l *lister, see func(path, shown string) error) error {
-	if _, _, err := c.Get(c.ctx, path, l.setsWatches); err != nil {
-		return zkCliError(err, path)
+// lsRecursive prints a znode and each descendant, children before grandchildren. Znodes that are deleted concurrently may
+// be skipped.
+func lsRecursive(c *invocation, root string) error {
+	c.setField("paths", []any{})
+	l := &lister{invocation: c, setsWatches: c.hasFlag('w'), sortsNames: true}
+	l.prefetch(root)
+	if _, _, err := c.Get(c.ctx, root, l.setsWatches); err != nil {
+		return zkCliError(err, root)
 	}
-	if err := see(path, path); err != nil {
-		return err
-	}
-	type znode struct{ path, shown string }
-	return treeedit.Walk(znode{path, path}, treeedit.DepthFirst, 1, func(parents []znode) (children []znode, _ error) {
-		parent := parents[0]
-		names, err := l.children(parent.path)
-		if errors.Is(err, wire.NoNode) {
-			return nil, nil
+	c.line("%s", root)
+	c.add("paths", root)
+	escaped := map[string]string{} // the printed form of the paths that are not printed as they are
+	return l.walk(root, func(parent string, z listing) error {
+		if z.err != nil && !errors.Is(z.err, wire.NoNode) {
+			return zkCliError(z.err, parent)
 		}
-		if err != nil {
-			return nil, zkCliError(err, parent.path)
-		}
-		slices.Sort(names)
-		for i, text := range c.out.formatNames(names) {
-			child := znode{childPath(parent.path, names[i]), childPath(parent.shown, text)}
-			if err := see(child.path, child.shown); err != nil {
-				return nil, err
+		shownParent := cmp.Or(escaped[parent], parent)
+		for i, text := range c.out.formatNames(z.names) {
+			path, shown := childPath(parent, z.names[i]), childPath(shownParent, text)
+			if shown != path {
+				escaped[path] = shown
 			}
-			children = append(children, child)
+			c.line("%s", shown)
+			c.add("paths", path)
 		}
-		return children, nil
+		return nil
 	})
 }
 

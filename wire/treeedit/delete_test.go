@@ -20,17 +20,3 @@ func TestBatches_DeleteallSplitsMultisByCountAndSize(t *testing.T) {
 		}
 	}
 }
-
-func TestWalk_ExpandsInZkCliOrders(t *testing.T) {
-	children := map[string][]string{"r": {"a", "b"}, "a": {"a1", "a2"}, "a1": {"a1x"}, "b": {"b1"}}
-	for order, want := range map[Order]string{BreadthFirst: "r a b a1 a2 b1 a1x", DepthFirst: "r a a1 a1x a2 b b1"} {
-		var expanded []string
-		err := Walk("r", order, 1, func(parents []string) ([]string, error) {
-			expanded = append(expanded, parents...)
-			return children[parents[0]], nil
-		})
-		if got := strings.Join(expanded, " "); got != want || err != nil {
-			t.Errorf("order %d expands %s, %v; want %s", order, got, err, want)
-		}
-	}
-}

@@ -1,5 +1,5 @@
 // Package treeedit deletes a subtree, or applies an ACL to one, with the requests of an ordinary client. The shell's deleteall
-// and setAcl -R use Walk and DeleteAll as they are, and fail as zkCli does. The web console uses a Plan, which
+// uses DeleteAll as it is, and fails as zkCli does. The web console uses a Plan, which
 // tells in advance what will change, and accounts for every znode afterwards.
 package treeedit
 
@@ -10,38 +10,6 @@ import (
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// Order is the order in which a walk expands znodes. Both are zkCli's, whose order shows in watch events and in its output.
-type Order int
-
-// The orders.
-const (
-	BreadthFirst Order = iota
-	DepthFirst
-)
-
-// Walk calls expand for the root and for every znode that expand returns, with up to batchSize znodes at a time. A parent
-// is expanded before its children. The result is no snapshot.
-func Walk[Z any](root Z, order Order, batchSize int, expand func(parents []Z) (children []Z, err error)) error {
-	for pending := []Z{root}; len(pending) > 0; {
-		size := min(batchSize, len(pending))
-		var batch []Z
-		if order == BreadthFirst {
-			batch, pending = pending[:size], pending[size:]
-		} else {
-			batch, pending = reversed(pending[len(pending)-size:]), pending[:len(pending)-size]
-		}
-		children, err := expand(batch)
-		if err != nil {
-			return err
-		}
-		if order == DepthFirst {
-			children = reversed(children)
-		}
-		pending = append(pending, children...)
-	}
-	return nil
-}
 
 func reversed[Z any](all []Z) []Z {
 	all = slices.Clone(all)
