@@ -135,7 +135,10 @@ func (c *Conn) readFrame(in *bufio.Reader) error {
 	if size > c.opts.MaxFrame && c.awaitsKeeper() {
 		return c.skipOversized(in, size)
 	}
-	if size < wire.ReplyHeaderSize || size > c.opts.MaxFrame {
+	if size > c.opts.MaxFrame {
+		return fmt.Errorf("%w: a reply of %d bytes exceeds the client's limit of %d, as the names of very many children can", ErrProtocol, size, c.opts.MaxFrame)
+	}
+	if size < wire.ReplyHeaderSize {
 		return fmt.Errorf("%w: the server sent a frame with an invalid length of %d bytes", ErrProtocol, size)
 	}
 	if 4+size > readBuffer {

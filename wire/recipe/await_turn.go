@@ -68,6 +68,9 @@ func blockersOf(queue []queueEntry, position int) []queueEntry {
 	return queue[:position]
 }
 
+// maxParallelReads is the number of contenders that a waiter reads at a time.
+const maxParallelReads = 64
+
 // queueWatcher keeps a waiter's watches on other contenders, for the lifetime of one connection.
 type queueWatcher struct {
 	conn    *connection

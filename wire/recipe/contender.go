@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/treewalk"
 )
 
 // Contender is a holder of a lock, or a waiter in its queue.
@@ -137,7 +138,7 @@ func (c *Client) Contenders(ctx context.Context, lockPath string) (all []Contend
 		if err != nil {
 			return err
 		}
-		all, err = describeQueue(ctx, conn, lockPath, parseQueue(children))
+		all, err = describeQueue(ctx, conn, lockPath, parseQueue(children), false)
 		return err
 	})
 	if errors.Is(err, wire.NoNode) {
@@ -147,12 +148,21 @@ func (c *Client) Contenders(ctx context.Context, lockPath string) (all []Contend
 }
 
 // describeQueue reads the znodes of a queue, and leaves out the contenders that have gone meanwhile.
-func describeQueue(ctx context.Context, conn *connection, lockPath string, queue []queueEntry) ([]Contender, error) {
+func describeQueue(ctx context.Context, conn *connection, lockPath string, queue []queueEntry, watch bool) ([]Contender, error) {
+	znodes := make([]*treewalk.Entry[*reading], len(queue))
+	for i, entry := range queue {
+		znodes[i] = &treewalk.Entry[*reading]{Path: path.Join(lockPath, entry.name)}
+	}
+	for batch := range slices.Chunk(znodes, readBatchSize) {
+		if err := readBatch(ctx, conn, batch, watch, func(string) bool { return false }); err != nil {
+			return nil, err
+		}
+	}
 	var all []Contender
 	var remaining []queueEntry
-	for _, entry := range queue {
-		contender := Contender{Path: path.Join(lockPath, entry.name), Limit: entry.limit}
-		data, stat, err := conn.Get(ctx, contender.Path, false)
+	for i, entry := range queue {
+		contender := Contender{Path: znodes[i].Path, Limit: entry.limit}
+		data, stat, err := znodes[i].Value.data, znodes[i].Value.stat, znodes[i].Value.err
 		if errors.Is(err, wire.NoNode) {
 			continue
 		}

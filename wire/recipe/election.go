@@ -51,17 +51,22 @@ func leadWith(ctx context.Context, lock *Lock, lead func(context.Context, int64)
 // while there is none. See WatchValue for how the sequence ends.
 func (c *Client) WatchLeader(ctx context.Context, electionPath string) iter.Seq2[*Contender, error] {
 	same := func(a, b *Contender) bool { return a == b || a != nil && b != nil && a.Path == b.Path }
-	return watch(ctx, c, electionPath, 0, same, func(conn *connection, _ []string) (*Contender, error) {
+	return watch(ctx, c, electionPath, 1, same, func(conn *connection, _ []string) (*Contender, error) {
 		for {
-			children, err := watchChildren(ctx, conn, electionPath)
+			// Only the leader's znode is watched, or each candidate that comes or goes would make every watcher list the queue.
+			children, _, err := conn.Children(ctx, electionPath, false)
+			queue := parseQueue(children)
+			if len(queue) == 0 {
+				children, err = watchChildren(ctx, conn, electionPath)
+				queue = parseQueue(children)
+			}
 			if err != nil && !errors.Is(err, wire.NoNode) {
 				return nil, err
 			}
-			queue := parseQueue(children)
 			if len(queue) == 0 {
 				return nil, nil
 			}
-			first, err := describeQueue(ctx, conn, electionPath, queue[:1])
+			first, err := describeQueue(ctx, conn, electionPath, queue[:1], true)
 			if err != nil {
 				return nil, err
 			}

@@ -6,13 +6,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"troupe/wire"
 )
-
-// maxParallelReads is the number of znodes that a treeCache reads at a time.
-const maxParallelReads = 64
 
 // treeCache is a copy of a subtree, with a watch on every znode in it.
 type treeCache struct {
@@ -40,23 +36,33 @@ func (t *treeCache) refresh(ctx context.Context, conn *connection, changed []str
 			return !cached && znode != t.root
 		})
 	}
+	relisting := map[string]bool{} // the parents that are pending because a child was missing
 	for len(pending) > 0 {
-		batch := pending[:min(len(pending), maxParallelReads)]
+		batch := entriesOf(pending[:min(len(pending), readBatchSize)])
 		pending = pending[len(batch):]
-		results, errs := make([]cachedZnode, len(batch)), make([]error, len(batch))
-		var reads sync.WaitGroup
-		for i, znode := range batch {
-			reads.Go(func() { results[i], errs[i] = t.read(ctx, conn, znode) })
+		if err := readBatch(ctx, conn, batch, true, func(znode string) bool { return t.levelOf(znode) < t.depth }); err != nil {
+			return err
 		}
-		reads.Wait()
-		for i, znode := range batch {
-			switch err := errs[i]; {
+		for _, e := range batch {
+			delete(relisting, e.Path)
+		}
+		for _, e := range batch {
+			switch znode, err := e.Path, e.Value.err; {
 			case err == nil:
-				pending = append(pending, t.store(znode, results[i])...)
+				slices.Sort(e.Value.children)
+				pending = append(pending, t.store(znode, cachedZnode{e.Value.data, e.Value.stat.Version, e.Value.children})...)
+			case errors.Is(err, wire.NoNode) && znode == t.root:
+				t.forget(znode)
+				if _, err := conn.Exists(ctx, znode, true); err == nil {
+					pending = append(pending, znode)
+				} else if !errors.Is(err, wire.NoNode) { // with NoNode, the watch reports the root's creation
+					return err
+				}
 			case errors.Is(err, wire.NoNode):
 				t.forget(znode)
 				// The znode may have been created again before its parent was listed, and then no watch would report it.
-				if parent := path.Dir(znode); t.isListed(znode) && !slices.Contains(pending, parent) {
+				if parent := path.Dir(znode); t.isListed(znode) && !relisting[parent] {
+					relisting[parent] = true
 					pending = append(pending, parent)
 				}
 			case errors.Is(err, wire.NoAuth) && t.skipUnreadable && znode != t.root:
@@ -67,25 +73,6 @@ func (t *treeCache) refresh(ctx context.Context, conn *connection, changed []str
 		}
 	}
 	return nil
-}
-
-// read reads and watches one znode. If the root is missing, it watches for the root's creation.
-func (t *treeCache) read(ctx context.Context, conn *connection, znode string) (result cachedZnode, err error) {
-	for {
-		var stat wire.Stat
-		result.data, stat, err = conn.Get(ctx, znode, true)
-		result.version = stat.Version
-		if err == nil && t.levelOf(znode) < t.depth {
-			result.children, _, err = conn.Children(ctx, znode, true)
-			slices.Sort(result.children)
-		}
-		if znode != t.root || !errors.Is(err, wire.NoNode) {
-			return result, err
-		}
-		if _, err := conn.Exists(ctx, znode, true); err != nil {
-			return result, err
-		}
-	}
 }
 
 func (t *treeCache) levelOf(znode string) int {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"troupe/wire"
@@ -30,79 +31,81 @@ func (c *Client) WatchChanges(ctx context.Context, root string) iter.Seq2[[]Chan
 	return func(yield func([]Change, error) bool) {
 		watcher := c.recursive.join(c, root)
 		defer c.recursive.leave(root)
-		known := map[string]znodeState{}
+		known := map[string]revision{}
 		unchanged := func(_, changes []Change) bool { return len(changes) == 0 }
 		watch(ctx, watcher, root, math.MaxInt, unchanged, func(conn *connection, changed []string) (changes []Change, err error) {
-			current, err := readChanged(ctx, conn, root, changed)
+			current := map[string]revision{}
+			err = readChanged(ctx, conn, root, changed, func(znode string, r *reading) {
+				now := revision{r.stat.Czxid, r.stat.Version}
+				if before, exists := known[znode]; !exists || before != now {
+					changes = append(changes, Change{znode, Value{Exists: true, Data: r.data, Version: now.version}})
+				}
+				current[znode] = now
+			})
 			if err != nil {
 				return nil, err
 			}
+			mayBeDeleted := slices.Values(changed)
 			if changed == nil {
-				changed = slices.AppendSeq(slices.Collect(maps.Keys(known)), maps.Keys(current))
-				slices.Sort(changed)
+				mayBeDeleted = maps.Keys(known)
 			}
-			for _, znode := range changed {
-				before, now := known[znode], current[znode]
-				if before.Exists == now.Exists && before.origin == now.origin && before.Version == now.Version {
-					continue
-				}
-				changes = append(changes, Change{znode, now.Value})
-				now.Data = nil // the caller keeps what it needs
-				if known[znode] = now; !now.Exists {
+			for znode := range mayBeDeleted {
+				_, existed := known[znode]
+				if _, exists := current[znode]; existed && !exists {
+					changes = append(changes, Change{Path: znode})
 					delete(known, znode)
 				}
 			}
+			if changed == nil {
+				known = current
+			} else {
+				maps.Copy(known, current)
+			}
+			slices.SortFunc(changes, func(a, b Change) int { return strings.Compare(a.Path, b.Path) })
 			return changes, nil
 		})(yield)
 	}
 }
 
-// readChanged returns those of the changed znodes that exist. If changed is nil, it watches and reads the whole subtree.
-func readChanged(ctx context.Context, conn *connection, root string, changed []string) (map[string]znodeState, error) {
-	current := map[string]znodeState{}
-	var failure error
-	note := func(e *treewalk.Entry[struct{}], reply client.Reply) {
-		body, err := reply.Body()
-		switch body := body.(type) {
-		case *wire.DataReply:
-			current[e.Path] = znodeState{Value{Exists: true, Data: slices.Clone(body.Data), Version: body.Stat.Version}, body.Stat.Czxid}
-		case *wire.NamesReply:
-			for _, name := range body.Names {
-				e.AddChild(name)
-			}
+// revision tells a znode's value from every other that the znode has had.
+type revision struct {
+	created wire.Zxid
+	version int32
+}
+
+// readChanged visits those of the changed znodes that exist. If changed is nil, it watches and reads the whole subtree.
+func readChanged(ctx context.Context, conn *connection, root string, changed []string, visit func(string, *reading)) error {
+	read := func(batch []*treewalk.Entry[*reading]) error {
+		if err := readBatch(ctx, conn, batch, false, func(string) bool { return changed == nil }); err != nil {
+			return err
 		}
-		isLeftOut := errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) && e.Path != root
-		if failure == nil && !isLeftOut {
-			failure = err
-		}
-	}
-	read := func(batch []*treewalk.Entry[struct{}]) error {
-		// The replies come soon, and cancelling the wait would close the connection, which other watches share.
-		err := treewalk.Pipeline(context.WithoutCancel(ctx), conn.Conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request {
-			if changed != nil {
-				return []wire.Request{&wire.GetData{Path: e.Path}}
+		for _, e := range batch {
+			switch err := e.Value.err; {
+			case err == nil:
+				visit(e.Path, e.Value)
+				for _, name := range e.Value.children {
+					e.AddChild(name)
+				}
+			case errors.Is(err, wire.NoNode), errors.Is(err, wire.NoAuth) && e.Path != root:
+			default:
+				return err
 			}
-			return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetChildren{Path: e.Path}}
-		}, note)
-		return errors.Join(err, failure, context.Cause(ctx))
+			e.Value = nil
+		}
+		return nil
 	}
-	const batchSize = 500
 	if changed == nil {
 		if err := conn.AddWatch(ctx, root, wire.WatchPersistentRecursive); err != nil {
-			return nil, err
+			return err
 		}
-		return current, treewalk.Walk(&treewalk.Entry[struct{}]{Path: root}, batchSize, read, func(*treewalk.Entry[struct{}]) error { return nil })
+		return treewalk.Walk(&treewalk.Entry[*reading]{Path: root}, readBatchSize, read, func(*treewalk.Entry[*reading]) error { return nil })
 	}
-	for paths := range slices.Chunk(changed, batchSize) {
-		batch := make([]*treewalk.Entry[struct{}], len(paths))
-		for i, znode := range paths {
-			batch[i] = &treewalk.Entry[struct{}]{Path: znode}
-		}
-		if err := read(batch); err != nil {
-			return nil, err
+	for paths := range slices.Chunk(changed, readBatchSize) {
+		if err := read(entriesOf(paths)); err != nil {
+			return err
 		}
 	}
-	return current, nil
+	return nil
 }
 
 // recursiveWatches is the second session of a Client. It is open while a tree is watched.
