@@ -62,13 +62,18 @@ func TestPut_RefusesLikelyMistakes(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	require.NoError(t, err)
 	defer null.Close()
+	emptyFile, err := os.Create("generated.conf")
+	require.NoError(t, err)
+	defer emptyFile.Close()
 	for _, c := range []struct {
 		args          []string
 		in            io.Reader
 		refusal, want string
 	}{
 		{args: []string{"/a"}, in: null},
-		{args: []string{"/a"}, in: strings.NewReader("")},
+		{args: []string{"/a"}, in: null},
+		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "the input is empty"},
+		{args: []string{"/new"}, in: emptyFile, refusal: "the input is empty"},
 		{args: []string{"/a", "other.conf"}, want: "other.conf"},
 		{args: []string{"/new"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},
 		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},

@@ -3,7 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -46,26 +46,26 @@ func refuseMistake(c *invocation, path, value string) error {
 	if value != "" {
 		return nil
 	}
-	// A command that fails leaves an empty pipe or file. An empty file or /dev/null may still create a znode.
-	old, err := c.Exists(c.ctx, path, false)
-	switch {
-	case err == nil && old.DataLength == 0:
-		return nil
-	case errors.Is(err, wire.NoNode) && !isPipe(c.shell.dataInput):
-		return nil
-	case err != nil && !errors.Is(err, wire.NoNode) && !errors.Is(err, wire.NoAuth):
-		return zkCliError(err, path)
+	// A command that fails leaves an empty pipe or file. Only /dev/null may stand for an empty znode, if that empties none.
+	if isNullDevice(c.shell.dataInput) {
+		switch old, err := c.Exists(c.ctx, path, false); {
+		case errors.Is(err, wire.NoNode), err == nil && old.DataLength == 0:
+			return nil
+		case err != nil && !errors.Is(err, wire.NoAuth):
+			return zkCliError(err, path)
+		}
 	}
 	return usageErrorf("Nothing was stored, because the input is empty. To store an empty value, run: troupe cli put PATH ''")
 }
 
-func isPipe(in any) bool {
+func isNullDevice(in io.Reader) bool {
 	file, ok := in.(*os.File)
 	if !ok {
-		return true
+		return false
 	}
 	info, err := file.Stat()
-	return err != nil || info.Mode()&(fs.ModeNamedPipe|fs.ModeSocket) != 0
+	null, nullErr := os.Stat(os.DevNull)
+	return err == nil && nullErr == nil && os.SameFile(info, null)
 }
 
 // store sets a znode's data, and creates the znode if any version will do. Without an ACL, a new znode inherits its parent's.
