@@ -58,6 +58,12 @@ func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
 		require.NoError(t, os.Chown(file, 65534, 65534))
 		require.NoError(t, syscall.Chmod(file, 0o4755))
 	}
+	for name, script := range map[string]string{
+		"privileged": "#!/usr/bin/env bash\nset -e\ncd / && sudo job\n",
+		"optional":   "#!/bin/sh\ninstall() { sudo job; }\nif false; then sudo job; fi\ntest -n \"$1\" || optional again\n",
+	} {
+		require.NoError(t, exec.Command("sh", "-c", `printf %s "$1" >"$0"; chmod +x "$0"`, filepath.Join(bin, name), script).Run())
+	}
 	for _, c := range []struct {
 		command []string
 		refused bool
@@ -68,6 +74,10 @@ func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
 		{[]string{"sh", "-ec", "cd / && nice sudo job | cat"}, true},
 		{[]string{"sh", "-c", "echo sudo job | helper; command -v sudo"}, false},
 		{[]string{"timeout", "60", "echo", "sudo"}, false},
+		{[]string{"privileged"}, true},
+		{[]string{"sh", "-c", "nice privileged | cat"}, true},
+		{[]string{"bash", "-u", filepath.Join(bin, "privileged")}, true},
+		{[]string{"optional"}, false},
 	} {
 		lock := append([]string{servertest.TroupeBinary(t), "lock", "-s", server, lockPath, "--"}, c.command...)
 		withPath := func(args ...string) *process {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,19 +20,23 @@ var (
 	// they are refused only as the command itself.
 	userSwitchers = []string{"sudo", "sudo-rs", "doas", "su", "pkexec", "ksu"}
 	// launchers run the first of their arguments that is a program.
-	launchers = []string{"env", "nice", "ionice", "nohup", "timeout", "setsid", "stdbuf", "flock", "time", "chrt", "taskset", "exec", "command", "xargs"}
-	shells    = []string{"sh", "bash", "dash", "ksh", "zsh"}
+	launchers    = []string{"env", "nice", "ionice", "nohup", "timeout", "setsid", "stdbuf", "flock", "time", "chrt", "taskset", "exec", "command", "xargs"}
+	shells       = []string{"sh", "bash", "dash", "ksh", "zsh"}
+	shellShebang = regexp.MustCompile(`^#!.*[/ ](` + strings.Join(shells, "|") + `)\s`)
 )
 
-// refuseUnstoppable returns an error for a command line that runs a program which this process could not signal. What a script
-// does is unknown, so the supervisor also looks at the running processes.
+// maxScriptBytes is the size above which a file is not read as a script.
+const maxScriptBytes = 1 << 20
+
+// refuseUnstoppable returns an error for a command that runs a program which this process could not signal. It sees only plain
+// calls, so the supervisor also looks at the running processes, and the lock is kept while such a process lives.
 func refuseUnstoppable(command []string) error {
 	if wrapped.MaySignalAnyUser() {
 		return nil
 	}
 	program := command[0]
 	if !runsAsAnotherUser(program) {
-		program = findUserSwitcher(command)
+		program = switcherSearch{}.inCommand(command)
 	}
 	if program == "" {
 		return nil
@@ -49,8 +54,10 @@ func runsAsAnotherUser(program string) bool {
 	return err == nil && info.Mode()&fs.ModeSetuid != 0 && int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid()
 }
 
-// findUserSwitcher returns the first of the userSwitchers that a command line runs, or "".
-func findUserSwitcher(command []string) (found string) {
+// switcherSearch finds the first of the userSwitchers that a command runs. It does not follow a script file into another one.
+type switcherSearch struct{ isInFile bool }
+
+func (s switcherSearch) inCommand(command []string) (found string) {
 	name, args := filepath.Base(command[0]), command[1:]
 	switch {
 	case slices.Contains(userSwitchers, name) && runsAsAnotherUser(command[0]):
@@ -59,23 +66,53 @@ func findUserSwitcher(command []string) (found string) {
 	case slices.Contains(launchers, name):
 		isProgram := func(arg string) bool { _, err := findExecutable(arg); return err == nil }
 		if i := slices.IndexFunc(args, isProgram); i >= 0 {
-			return findUserSwitcher(args[i:])
+			return s.inCommand(args[i:])
 		}
-	case slices.Contains(shells, name) && len(args) >= 2 && strings.HasPrefix(args[0], "-") && strings.HasSuffix(args[0], "c"):
-		script, err := syntax.NewParser().Parse(strings.NewReader(args[1]), "")
-		if err != nil {
-			return "" // the shell reports that
+	case slices.Contains(shells, name):
+		switch i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") }); {
+		case i > 0 && strings.HasSuffix(args[i-1], "c"):
+			return s.inScript(args[i])
+		case i >= 0 && !s.isInFile:
+			return switcherSearch{isInFile: true}.inScript(readScript(args[i]))
 		}
-		syntax.Walk(script, func(node syntax.Node) bool {
-			if call, ok := node.(*syntax.CallExpr); ok && len(call.Args) > 0 && found == "" {
-				words := make([]string, len(call.Args))
-				for i, word := range call.Args {
-					words[i] = word.Lit()
-				}
-				found = findUserSwitcher(words)
-			}
-			return found == ""
-		})
+	case !s.isInFile:
+		executable, _ := findExecutable(command[0]) // the shell reports a missing program
+		if text := readScript(executable); shellShebang.MatchString(text) {
+			return switcherSearch{isInFile: true}.inScript(text)
+		}
 	}
+	return ""
+}
+
+// inScript leaves out the functions, ifs and cases of a file: scripts of other authors have sudo in parts that never run.
+func (s switcherSearch) inScript(text string) (found string) {
+	script, err := syntax.NewParser().Parse(strings.NewReader(text), "")
+	if err != nil {
+		return "" // the shell reports that
+	}
+	syntax.Walk(script, func(node syntax.Node) bool {
+		switch node := node.(type) {
+		case *syntax.FuncDecl, *syntax.IfClause, *syntax.CaseClause:
+			return !s.isInFile
+		case *syntax.CallExpr:
+			var words []string
+			for _, word := range node.Args {
+				words = append(words, word.Lit())
+			}
+			if len(words) > 0 && found == "" {
+				found = s.inCommand(words)
+			}
+		}
+		return found == ""
+	})
 	return found
+}
+
+// readScript returns "" for a file that is too large or unreadable, and for a pipe, which only the command may drain.
+func readScript(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxScriptBytes {
+		return ""
+	}
+	text, _ := os.ReadFile(path) // the start of the command reports the error
+	return string(text)
 }

@@ -163,6 +163,7 @@ func (m *Machine) reportWhileRunning(now time.Duration, left []Process) {
 		m.notef("warning: cannot list processes without /proc; if the lock were lost, only the command's main process would be stopped")
 	} else if refusing := Refusing(left); len(refusing) > 0 {
 		m.checkReachAt = Never
-		m.notef("warning: cannot signal %s, which runs as another user, and would keep running if the lock were lost", Describe(refusing))
+		m.notef("warning: cannot signal %s, which runs as another user, and would keep running if the lock were lost: "+
+			"put sudo before 'troupe lock'", Describe(refusing))
 	}
 }
