@@ -62,7 +62,7 @@ func TestRestore_BesideADrillAsksUnlessTheTargetIsTheDrill(t *testing.T) {
 	cmdtest.Expect(t, 0, "Timeline: 1", "restore", cmdtest.ConfigOf(drill), "--from", to, "--replace")
 	cmdtest.Restart(t, drill)
 	createNumbered(t, drill, "/drill", 2)
-	cmdtest.Expect(t, 0, "begins timeline 2", "backup", cmdtest.ConfigOf(drill), "--to", to)
+	ofDrill := cmdtest.CommandJSON[backupJSON](t, 0, "backup", cmdtest.ConfigOf(drill), "--to", to).Zxid.String()
 	writeCheckpoint(t, production)
 	trimTo(t, production, wire.Zxid(backedUp.Zxid))
 	createNumbered(t, production, "/late", 4)
@@ -70,7 +70,9 @@ func TestRestore_BesideADrillAsksUnlessTheTargetIsTheDrill(t *testing.T) {
 	// So far, this could be a failover.
 	cmdtest.Expect(t, 1, "a failover or only a drill. Choose one with --timeline", "restore", cmdtest.ConfigOf(production), "--from", to, "--dry-run")
 	cmdtest.Expect(t, 1, "a failover or only a drill", "restore", "--from", to, "--dry-run")
+	cmdtest.Expect(t, 1, "a failover or only a drill", "restore", "--from", to, "--dry-run", "--zxid", ofDrill)
 	wantTimeline(t, 2, cmdtest.ConfigOf(drill), "--from", to)
+	wantTimeline(t, 2, cmdtest.ConfigOf(drill), "--from", to, "--zxid", ofDrill)
 	got := wantTimeline(t, 1, cmdtest.ConfigOf(production), "--from", to, "--zxid", early.String())
 	if want := (backup.DiscardedWrites{Count: 7, Exact: true}); *got.Discarded != want {
 		t.Errorf("discarded writes = %+v, want %+v", *got.Discarded, want)
@@ -103,6 +105,32 @@ func TestRestore_BesideADrillAsksUnlessTheTargetIsTheDrill(t *testing.T) {
 	cmdtest.Expect(t, 0, "begins timeline 2", "backup", cmdtest.ConfigOf(production), "--to", to)
 	wantTimeline(t, 2, "--from", to)
 	wantTimeline(t, 1, cmdtest.ConfigOf(production), "--from", to, "--zxid", early.String())
+}
+
+func TestRestore_AsksBesideADrillOnACopyOfTheDisk(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	production, drill, to := cmdtest.StartWithAdminPort(t), cmdtest.StartWithAdminPort(t), filepath.Join(t.TempDir(), "backup")
+	createNumbered(t, production, "/real", 1)
+	cmdtest.Expect(t, 0, "has all data", "backup", cmdtest.ConfigOf(production), "--to", to)
+	killServers(t, production, drill)
+	data := filepath.Join(drill.Dir, "data", "troupe")
+	if err := os.RemoveAll(data); err != nil {
+		t.Fatal(err)
+	}
+	cmdtest.CopyFiles(t, filepath.Join(production.Dir, "data", "troupe"), data)
+	cmdtest.Expect(t, 0, "Timeline: 1", "restore", cmdtest.ConfigOf(drill), "--from", to, "--replace")
+	cmdtest.Restart(t, drill)
+	createNumbered(t, drill, "/drill", 1)
+	cmdtest.Expect(t, 0, "begins timeline 2", "backup", cmdtest.ConfigOf(drill), "--to", to)
+
+	cmdtest.Expect(t, 1, "a drill on a copy of the disks", "restore", cmdtest.ConfigOf(production), "--from", to, "--replace")
+	wantTimeline(t, 1, cmdtest.ConfigOf(production), "--from", to, "--timeline", "1")
+
+	t.Log("a server that has had the later timeline can go back and forth without a question")
+	killServers(t, drill)
+	cmdtest.Expect(t, 0, "Timeline: 1", "restore", cmdtest.ConfigOf(drill), "--from", to, "--replace", "--timeline", "1")
+	wantTimeline(t, 2, cmdtest.ConfigOf(drill), "--from", to)
 }
 
 // Production was rebuilt on empty disks, and a test server that has the data from before is restored every night.

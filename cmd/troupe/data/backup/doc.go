@@ -34,7 +34,8 @@
 // A restore takes the timeline that has every client write of the location, and otherwise asks (chooseComplete). A timeline has
 // the writes of the one that it was restored from, up to its Origin. Writes count as given up only if a server has recorded that
 // a restore replaced their ensemble's data, or that it was recovered by force (Predecessor). Choosing a timeline or an earlier
-// point on empty disks gives up nothing, because a drill does the same. Only a subtree restore goes by its target (ownTimelines).
+// point on empty disks gives up nothing, because a drill does the same. A server that still has the replaced data asks too,
+// because the drill may have run on a copy of its disks (review). A subtree restore goes by its target (ownTimelines).
 //
 // # Writers
 //

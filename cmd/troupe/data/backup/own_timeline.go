@@ -107,14 +107,27 @@ func (t *targetIdentity) descendsFrom(l timeline, all []timeline) (descends bool
 	return descends
 }
 
-// hasDivergedFrom reports whether a timeline has the target's cluster id, and transactions that the target has gone on
-// without, although no operator is known to have discarded them. The target may be nil.
-func (t *targetIdentity) hasDivergedFrom(l timeline, all []timeline) bool {
-	if t == nil || l.m.readErr != nil {
-		return false
+// review turns a choice into a question if the target's data speak against it. The target may be nil.
+func (t *targetIdentity) review(c choice, all []timeline) choice {
+	if t == nil || c.question != "" || c.timelines[0].m.readErr != nil {
+		return c
 	}
+	l := c.timelines[0]
 	kin := t.kinship(l.m)
-	return kin != kinNone && kin < kinSame && !slices.ContainsFunc(all, func(later timeline) bool { return later.succeeds(l) })
+	isSucceeded := slices.ContainsFunc(all, func(later timeline) bool { return later.succeeds(l) })
+	if kin != kinNone && kin < kinSame && !isSucceeded { // the target has gone on without transactions that no operator has discarded
+		return choice{timelines: c.timelines, question: whyOtherWrites}
+	}
+	if kin != kinNone || slices.Contains(t.replaced, l.m.ClusterID) || t.descendsFrom(l, all) {
+		return c
+	}
+	// A restore or a recovery on a copy of the disks records the same succession as one on the originals.
+	for _, earlier := range l.withAncestors(all) {
+		if t.kinship(earlier.m) >= kinSame {
+			return choice{timelines: []timeline{earlier, l}, question: whyTargetMissedIt}
+		}
+	}
+	return c
 }
 
 // compareWith notes in the Store of the chosen timeline how it relates to the target's data.
