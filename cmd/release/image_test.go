@@ -192,7 +192,10 @@ func testAnonymousData(u *dockerUser) {
 
 func testOnlyDataVolume(u *dockerUser) {
 	const onlyData, asEarlierReleases = `volumes: ["first:/data"]`, `, environment: [ZOO_DATA_LOG_DIR=/datalog]`
+	const hasRunBefore = "docker compose run --rm zk mkdir /data/troupe"
 	u.service(onlyData + asEarlierReleases)
+	u.refused("the transaction log is in /datalog")
+	u.run(hasRunBefore)
 	u.up()
 	u.run("docker compose logs", "the transaction log is in /datalog")
 	u.run("docker compose exec zk zkCli.sh create /moved")
@@ -207,6 +210,7 @@ func testOnlyDataVolume(u *dockerUser) {
 	// The advice for a log that is already lost helps.
 	u.run("docker compose down --volumes")
 	u.service(onlyData + asEarlierReleases)
+	u.run(hasRunBefore)
 	u.up()
 	u.run("docker compose down")
 	u.service(onlyData)

@@ -63,15 +63,30 @@ func (s *Setup) addDirectories(v *variables, e Environment) {
 	s.lines, s.lineIndex = append(lines, s.lines...), nil
 }
 
-// warnNotPersistent warns if only one of the snapshot and the transaction log outlives the container.
-func (s *Setup) warnNotPersistent(e Environment) {
-	const warning = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
-		"see Volumes in 'troupe help docker'"
-	switch data, log := e.IsPersistent(s.Config.DataDir), e.IsPersistent(s.Config.DataLogDir); {
-	case data && !log:
-		s.warn(warning, "the transaction log", s.Config.DataLogDir)
-	case log && !data:
-		s.warn(warning, "the snapshot", s.Config.DataDir)
+// reportDiscardedData reports a server that has a named volume, and still keeps data where they are discarded with the container.
+// It refuses only a new server. One that has data would be no safer, and the usual answer to a refusal is to recreate the container.
+func (s *Setup) reportDiscardedData(e Environment, refuse func(format string, args ...any)) {
+	data, log := s.Config.DataDir, s.Config.DataLogDir
+	isNew := !e.IgnoresServerID && !e.hasData(data) && !e.exists(data, troupeFiles)
+	report, remedy := s.warn, "see"
+	if isNew {
+		report, remedy = refuse, "mount one there, and see"
+	}
+	const problem = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
+		"%s Volumes in 'troupe help docker'"
+	switch {
+	case e.isKept(data) && !e.IsPersistent(log):
+		report(problem, "the transaction log", log, remedy)
+	case e.isKept(log) && !e.IsPersistent(data):
+		report(problem, "the snapshot", data, remedy)
+	case isNew && !e.IsPersistent(data):
+		for _, pattern := range usualDataDirs {
+			if dirs := e.Glob(pattern); len(dirs) > 0 && e.isKept(dirs[0]) && !e.hasData(dirs[0]) {
+				refuse("the volume at %s would stay empty, and the data in %s would be discarded with this container: set %s, "+
+					"or remove that mount. See Volumes in 'troupe help docker'", dirs[0], data, s.dataDirSetting(dirs[0]))
+				return
+			}
+		}
 	}
 }
 

@@ -27,7 +27,9 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 		"no volume":                  {data: "/data", log: "/datalog"},
 		"both volumes":               {volumes: volumes{named: "/data /datalog"}, data: "/data", log: "/datalog"},
 		"only /data":                 {volumes: volumes{named: "/data"}, data: "/data"},
-		"only /datalog":              {volumes: volumes{named: "/datalog"}, data: "/data", log: "/datalog", warning: "the snapshot is in /data"},
+		"only /datalog":              {volumes: volumes{named: "/datalog"}, refusal: "the snapshot is in /data"},
+		"only /datalog, with data":   {volumes: volumes{apart, "/datalog"}, data: "/data", log: "/datalog", warning: "the snapshot is in /data"},
+		"a new log in no volume":     {variables: "ZOO_DATA_LOG_DIR=/datalog", volumes: volumes{named: "/data"}, refusal: "log is in /datalog"},
 		"/datalog is added later":    {volumes: volumes{inData, "/data /datalog"}, data: "/data"},
 		"an earlier release's log":   {volumes: volumes{apart, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},
 		"ZooKeeper's log":            {volumes: volumes{apache, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},
@@ -52,7 +54,12 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 		"the data are where an extra line says": {variables: "ZOO_CFG_EXTRA=dataDir=/var/lib/zookeeper",
 			volumes: volumes{"/var/lib/zookeeper/troupe/state /var/lib/zookeeper/troupe/log", "/var/lib/zookeeper"}, data: "/var/lib/zookeeper"},
 		"an extra line hides data":     {variables: "ZOO_CFG_dataDir=/data/zk", volumes: volumes{inData, "/data"}, refusal: "set dataDir=/data"},
-		"another image's empty volume": {volumes: volumes{named: "/var/lib/zookeeper/data"}, data: "/data", log: "/datalog"},
+		"another image's empty volume": {volumes: volumes{named: "/var/lib/zookeeper/data"}, refusal: "set ZOO_DATA_DIR=/var/lib/zookeeper/data"},
+		"that volume is chosen": {variables: "ZOO_DATA_DIR=/var/lib/zookeeper/data", volumes: volumes{named: "/var/lib/zookeeper/data"},
+			data: "/var/lib/zookeeper/data"},
+		"that volume is beside /data":    {volumes: volumes{named: "/data /var/lib/zookeeper/data"}, data: "/data"},
+		"that volume is beside old data": {volumes: volumes{apache, "/var/lib/zookeeper/data"}, data: "/data", log: "/datalog"},
+		"the sample's dataDir":           {variables: "ZOO_CFG_dataDir=/tmp/zookeeper", volumes: volumes{named: "/data"}, refusal: "set dataDir=/data"},
 	} {
 		s, err := c.volumes.read(strings.Fields(c.variables)...)
 		switch {
@@ -64,6 +71,14 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 		default:
 			wantWarning(t, s, name, c.warning)
 		}
+	}
+}
+
+func TestRead_StartsANewServerWithItsLogInMemory(t *testing.T) {
+	e := volumes{named: "/datalog"}.environment("host", nil)
+	e.MemoryMounts = memoryMounts([]proc.Mount{{Root: "/", Point: "/datalog", Type: "tmpfs"}})
+	if _, err := Read(e); err != nil {
+		t.Error(err)
 	}
 }
 

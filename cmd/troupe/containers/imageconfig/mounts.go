@@ -1,14 +1,13 @@
 package imageconfig
 
 import (
-	"errors"
-	"io/fs"
 	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"troupe/actors/sys/fstab"
 	"troupe/actors/sys/proc"
 )
 
@@ -18,15 +17,6 @@ var anonymousVolume = regexp.MustCompile(`/volumes/[0-9a-f]{64}$|/[0-9a-f]{64}/_
 
 // mountTable maps each mount point to whether the user has mounted it.
 type mountTable map[string]bool
-
-// readMounts returns the mounts of this process. Without /proc, there are none.
-func readMounts() (mountTable, error) {
-	mounts, err := proc.Mounts("/proc/self")
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return newMountTable(mounts), nil
-}
 
 func newMountTable(mounts []proc.Mount) mountTable {
 	table := mountTable{}
@@ -64,4 +54,18 @@ func (e Environment) isMountPoint(path string) bool {
 	return slices.ContainsFunc(e.MountPoints, func(point string) bool {
 		return filepath.Base(point) == filepath.Base(path) && e.IsSameFile(point, path)
 	})
+}
+
+func memoryMounts(mounts []proc.Mount) (points []string) {
+	for _, m := range mounts {
+		if m.Type == "tmpfs" && m.Root == "/" {
+			points = append(points, m.Point)
+		}
+	}
+	return points
+}
+
+// isKept reports whether the user means to keep a path. Compose files for tests often have a tmpfs at /datalog.
+func (e Environment) isKept(path string) bool {
+	return e.IsPersistent(path) && !slices.ContainsFunc(e.MemoryMounts, func(point string) bool { return fstab.IsBelow(path, point) })
 }

@@ -29,8 +29,8 @@ const (
 const maxNamedDirs = 5
 
 // reportOtherData refuses to start with an empty data directory while any volume has data that may be this server's. The
-// directory troupe says that the user wants that. A data directory that is discarded with its container gets a warning at
-// every later start.
+// directory troupe says that the user wants that. It also refuses data that are discarded with the container, while a named
+// volume has others.
 func (s *Setup) reportOtherData(e Environment, refuse func(format string, args ...any)) {
 	dataDir, volumes := s.Config.DataDir, e.MountPoints
 	isEmpty := !e.hasData(dataDir)
@@ -51,14 +51,15 @@ func (s *Setup) reportOtherData(e Environment, refuse func(format string, args .
 	for i, dir := range others {
 		others[i] = output.EscapeForTerminal(dir)
 	}
-	if isEmpty {
-		refuse("the data directory %s is empty, but there are data in %s: if they are this server's, set %s. "+
-			"To start without them, create the directory %s. See Volumes in 'troupe help docker'",
-			dataDir, strings.Join(others, ", "), s.dataDirSetting(others[0]), s.Config.StateDir())
-		return
+	problem, otherwise := "is empty", "create the directory "+s.Config.StateDir()
+	if !isEmpty {
+		problem = "is not in a named volume"
 	}
-	s.warn("the data directory %s is not in a named volume, but there are data in %s, which this server does not use: "+
-		"if they are its data, stop it, and set %s. See Volumes in 'troupe help docker'", dataDir, strings.Join(others, ", "), s.dataDirSetting(others[0]))
+	if !e.IsPersistent(dataDir) {
+		otherwise = "do not mount their volume"
+	}
+	refuse("the data directory %s %s, but there are data in %s: if they are this server's, set %s. To start without them, %s. "+
+		"See Volumes in 'troupe help docker'", dataDir, problem, strings.Join(others, ", "), s.dataDirSetting(others[0]), otherwise)
 }
 
 // isOfAnotherServer recognizes the other members' directories in a volume that they share: by the id, or by the running server.

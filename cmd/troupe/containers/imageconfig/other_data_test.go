@@ -12,7 +12,7 @@ import (
 
 func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 	const members = "ZOO_CFG_server.1=a:1:2 ZOO_CFG_server.2=b:1:2"
-	for name, c := range map[string]struct{ files, anonymous, variables, refusal, warning string }{
+	for name, c := range map[string]struct{ files, anonymous, variables, refusal string }{
 		"no data":                       {files: "other/version-2/notes other/troupe/README"},
 		"Troupe's data":                 {files: "other/troupe/state", refusal: "/other"},
 		"ZooKeeper's data":              {files: "other/[a]/troupe/zk/version-2/snapshot.0", refusal: "/other/[a]/troupe/zk"},
@@ -27,7 +27,7 @@ func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 		"another member's data":         {files: "other/troupe/state", variables: members + " ZOO_MY_ID=2"},
 		"this member's data":            {files: "other/troupe/state", variables: members + " ZOO_MY_ID=1", refusal: "/other"},
 		"the server has data":           {files: "data/troupe/state other/troupe/state"},
-		"those are in no named volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", warning: "is not in a named volume"},
+		"those are in no named volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", refusal: "is not in a named volume"},
 	} {
 		root := t.TempDir()
 		for file := range strings.FieldsSeq(c.files) {
@@ -45,7 +45,7 @@ func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 		if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
 		} else if err == nil {
-			wantWarning(t, s, name, c.warning)
+			wantWarning(t, s, name, "")
 		}
 	}
 }

@@ -1,12 +1,15 @@
 package imageconfig
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"troupe/actors/config"
+	"troupe/actors/sys/proc"
 )
 
 // DefaultConfDir is the directory of the zoo.cfg, unless ZOO_CONF_DIR names another.
@@ -72,6 +75,7 @@ type Environment struct {
 	Hostname     string
 	InChartPod   bool     // whether the container is in a pod of the Helm chart, where an earlier release may have generated the zoo.cfg
 	MountPoints  []string // of the volumes and the mounted files
+	MemoryMounts []string // the mount points of tmpfs
 	Glob         func(pattern string) []string
 	IsMounted    func(path string) bool // whether the path is in a volume
 	IsPersistent func(path string) bool // whether the path is in a volume that outlives the container
@@ -84,8 +88,12 @@ func CurrentEnvironment(r Request, variables []string) (Environment, error) {
 	if err != nil {
 		return Environment{}, err
 	}
-	mounts, err := readMounts()
-	return Environment{Request: r, Variables: variables, Hostname: name, Glob: glob, MountPoints: mounts.points(),
+	all, err := proc.Mounts("/proc/self")
+	if errors.Is(err, fs.ErrNotExist) { // without /proc, there are no mounts
+		err = nil
+	}
+	mounts := newMountTable(all)
+	return Environment{Request: r, Variables: variables, Hostname: name, Glob: glob, MountPoints: mounts.points(), MemoryMounts: memoryMounts(all),
 		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile}, err
 }
 
@@ -116,12 +124,12 @@ func Read(e Environment) (*Setup, error) {
 		}
 		s.findOwnDirs(v, e)
 		s.checkClientPort(v)
-		s.warnNotPersistent(e)
 		refuse := v.refuse
 		if s.isNamed && e.MayBeAnotherServer {
 			refuse = s.warn
 		}
 		s.refuseIgnoredData(v, e, refuse)
+		s.reportDiscardedData(e, refuse)
 		s.refuseSplitBrain(v, e.Variables, refuse)
 		if !e.IgnoresServerID { // the command starts a server, or predicts that
 			s.reportOtherData(e, refuse)
