@@ -115,7 +115,7 @@ func (c *Client) StatefulSet(ctx context.Context, name string) (*StatefulSet, er
 func (c *Client) AwaitStatefulSet(ctx context.Context, name string, timeout time.Duration) (*StatefulSet, error) {
 	for deadline := time.Now().Add(timeout); ; {
 		set, err := c.StatefulSet(ctx, name)
-		if !isTransient(err) || ctx.Err() != nil || time.Now().After(deadline) {
+		if !IsTransient(err) || ctx.Err() != nil || time.Now().After(deadline) {
 			return set, err
 		}
 	}

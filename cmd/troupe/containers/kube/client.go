@@ -75,8 +75,8 @@ func statusOf(err error) int {
 	return 0
 }
 
-// isTransient reports whether a retry may succeed.
-func isTransient(err error) bool {
+// IsTransient reports whether a retry may succeed.
+func IsTransient(err error) bool {
 	status := statusOf(err)
 	return err != nil && (status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError)
 }
@@ -93,7 +93,7 @@ const methodApply = "APPLY"
 func (c *Client) call(ctx context.Context, method, resource string, in, out any) error {
 	for attempt := 1; ; attempt++ {
 		err := c.callOnce(ctx, method, resource, in, out)
-		if !isTransient(err) || attempt == maxAttempts || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if !IsTransient(err) || attempt == maxAttempts || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return err
 		}
 	}

@@ -320,7 +320,7 @@ func (c *Client) observe(ctx context.Context, name string, t *termination) error
 	pods := map[string]*pod{}
 	for _, name := range set.podNames() {
 		p, err := c.pod(ctx, name)
-		if isTransient(err) {
+		if IsTransient(err) {
 			return err
 		} else if err == nil { // for a pod that the Role does not list, rely on the ensemble's health report
 			pods[name] = p

@@ -155,7 +155,7 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		case statusOf(err) == http.StatusNotFound:
 			err = create(r.Name, "")
 		}
-		if isTransient(err) {
+		if IsTransient(err) {
 			return false, nil
 		}
 		return true, err

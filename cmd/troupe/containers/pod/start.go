@@ -44,6 +44,10 @@ func (p *Pod) BeginStart(ctx context.Context, variables []string) (*Start, error
 			timeout = 2 * time.Minute
 		}
 		s.set, s.apiErr = api.AwaitStatefulSet(ctx, s.name, timeout)
+		if timeout > 0 && kube.IsTransient(s.apiErr) {
+			return nil, fmt.Errorf("this server is empty, and cannot read the StatefulSet to see whether it is the only one: %w. "+
+				"If pods cannot use the Kubernetes API, set the chart value serviceAccount.automountServiceAccountToken=false", s.apiErr)
+		}
 	}
 	if s.apiErr != nil {
 		fmt.Fprintf(p.Errs, "troupe: warning: cannot read the StatefulSet, so the expected ensemble size is the chart's %s: %v\n", size, s.apiErr)
