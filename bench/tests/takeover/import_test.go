@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -93,6 +94,25 @@ func (f *fixture) checkImported(was map[string]node, id wire.SessionID) {
 		}
 	}
 	require.NoError(f.T, c.Close(wait.WithTimeout(f.T, waitTimeout)))
+}
+
+func TestStart_RefusesToImportWhileZooKeeperRunsOnAnotherPort(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	s := newSite(t, settings...)
+	s.apache(debian)
+	s.put("/early")
+	cfg := filepath.Join(t.TempDir(), "zoo.cfg")
+	require.NoError(t, os.WriteFile(cfg, []byte("dataDir="+s.dir+"/data\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n"), 0o644))
+	out, err := exec.CommandContext(wait.WithTimeout(t, waitTimeout), servertest.TroupeBinary(t), "server", cfg).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "ZooKeeper still runs") {
+		t.Fatalf("the server has ended with %v, want a refusal:\n%s", err, out)
+	}
+	s.put("/late")
+	was := s.dump()
+	require.NoError(t, s.Kill())
+	s.troupe()
+	s.wantSameTree(s.dump(), was)
 }
 
 // TestStart_ImportedSessionsExpire: an imported session whose client does not return expires after its full timeout, with its

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"syscall"
@@ -13,6 +14,8 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/ports"
 	"troupe/cmd/troupe/migration/retire"
+	"troupe/cmd/troupe/migration/zkprocess"
+	"troupe/persistence"
 )
 
 const (
@@ -26,6 +29,18 @@ const (
 	dnsRetryInterval  = time.Second
 )
 
+var errZooKeeperRuns = errors.New("ZooKeeper still runs on the data that this server would import")
+
+// startUnlessZooKeeperRuns refuses an import that would lack ZooKeeper's next write. Only a common port would prevent that otherwise.
+func startUnlessZooKeeperRuns(cfg *config.Config, o actors.Options) (*actors.Server, error) {
+	if errors.Is(persistence.CheckNoZooKeeperData(cfg.DataDir, cfg.DataLogDir), persistence.ErrUnimportedZooKeeperData) {
+		if old, runs := zkprocess.FindByDataDir(cfg.DataDir); runs {
+			return nil, fmt.Errorf("%w, as process %d: stop it first. For a rehearsal, use a copy of its directories", errZooKeeperRuns, old.PID)
+		}
+	}
+	return actors.Start(cfg, o)
+}
+
 // start starts the server, retrying while its host name does not resolve or a port is in use. The zoo.cfg path is used
 // only in error messages.
 func start(ctx context.Context, path string, cfg *config.Config, o actors.Options) (*actors.Server, error) {
@@ -33,13 +48,15 @@ func start(ctx context.Context, path string, cfg *config.Config, o actors.Option
 	// Such a ZooKeeper may accept writes while it has the port. Only another start looks for those.
 	originalCanServe := sync.OnceValue(func() bool { return retire.OriginalCanServe(cfg) })
 	for begun, warned := time.Now(), false; ; {
-		s, err := actors.Start(cfg, o)
+		s, err := startUnlessZooKeeperRuns(cfg, o)
 		timeout, interval, why := bindTimeout, bindRetryInterval, "a port is in use; retrying in case its process is shutting down"
 		isInUse := errors.Is(err, syscall.EADDRINUSE)
 		switch {
 		case isInUse && hasTakenOver() && !originalCanServe():
 			timeout = retire.PortWait
 		case isInUse:
+		case errors.Is(err, errZooKeeperRuns):
+			why = "ZooKeeper runs on this data directory; retrying in case it is shutting down"
 		case errors.As(err, new(*net.DNSError)):
 			timeout, interval, why = dnsTimeout, dnsRetryInterval, "cannot resolve this server's own host name yet; retrying"
 		default:

@@ -67,6 +67,7 @@ type txn struct {
 	op      wire.OpCode
 	session int64
 	path    string
+	digest  int64 // of the tree after the transaction; 0 for none
 }
 
 // log writes what one run of ZooKeeper does: a new log, which ends with zeros.
@@ -96,6 +97,9 @@ func (m *offlineMachine) log(txns ...txn) {
 			record = append(record, encode(t.path, "value", int32(1), int32(31), "world", "anyone", false, m.creates)...)
 		case wire.OpDeleteContainer:
 			record = append(record, encode(t.path)...)
+		}
+		if t.digest != 0 {
+			record = append(record, encode(int32(2), t.digest)...)
 		}
 		log = append(log, encode(int64(adler32.Checksum(record)), int32(len(record)), record, byte('B'))...)
 	}
@@ -458,4 +462,14 @@ func TestOffline_KilledFirstCopyKeepsTheServerDown(t *testing.T) {
 	require.NoError(t, os.Remove(endless))
 	m.offlineAsPrinted(0, "Copied")
 	m.wantServed("/old")
+}
+
+func TestOffline_DryRunFindsADifferingDigest(t *testing.T) {
+	m := newOfflineMachine(t)
+	m.log(txn{op: wire.OpCreate, session: 7, path: "/new", digest: 1})
+	m.offline(1, "digest mismatch", "--dry-run")
+	m.write(m.cfg, m.read(m.cfg)+"trustCopiedData=true\n")
+	m.offline(0, "Nothing has changed", "--dry-run")
+	m.offline(0, "Copied")
+	m.wantServed("/new")
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
@@ -20,7 +19,7 @@ import (
 
 // checkZooKeeper checks an offline migration. While ZooKeeper runs, its files may look damaged, but its JVM flags can be read.
 func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) error {
-	old, runs := zooKeeperOn(cfg.DataDir)
+	old, runs := zkprocess.FindByDataDir(cfg.DataDir)
 	if runs {
 		if err := r.checkJVMFlags(c, old); err != nil {
 			output.Warnf(r.errs, "%v; check yourself that the zoo.cfg has the settings in those flags", err)
@@ -61,20 +60,6 @@ func (r *checkReport) checkLeftovers(cfg *config.Config) {
 	if retire.CheckMayRestore(cfg) != nil {
 		fmt.Fprintln(r.out, "Until the cutover, or until 'follow' is removed, 'troupe restore' does not replace this server's data.")
 	}
-}
-
-// zooKeeperOn returns the running ZooKeeper server that has a dataDir.
-func zooKeeperOn(dataDir string) (zkprocess.Server, bool) {
-	hasDataDir := func(s config.ApacheSetting) bool {
-		return s.Name == "dataDir" && zkprocess.IsSameFile(s.Value, dataDir)
-	}
-	for _, s := range zkprocess.Servers() {
-		lines, err := config.ReadProperties(s.ConfigPath)
-		if err == nil && slices.ContainsFunc(config.ApacheSettings(lines, nil, s.WorkingDir), hasDataDir) {
-			return s, true
-		}
-	}
-	return zkprocess.Server{}, false
 }
 
 // checkJVMFlags warns of the settings that ZooKeeper has from its service or start script, and this server would lack.

@@ -12,11 +12,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rs/zerolog"
+
 	"troupe/actors/config"
+	"troupe/actors/ensemble/importer"
 	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/migration/zkpackage"
 	"troupe/cmd/troupe/migration/zkprocess"
+	"troupe/persistence"
 	"troupe/persistence/zookeeper"
 	"troupe/wire/properties"
 )
@@ -314,7 +318,33 @@ func (p *offlinePlan) check(ctx context.Context) error {
 	}
 	p.warnOfOneDisk()
 	p.warnings = append(p.warnings, zkpackage.Installed().Warnings(p.config)...)
+	if p.options.DryRun && len(p.data) > 0 { // later, it would double the time for which clients wait
+		return p.tryImport()
+	}
 	return nil
+}
+
+// tryImport imports ZooKeeper's files in memory, and returns the error with which the first start would refuse them.
+func (p *offlinePlan) tryImport() error {
+	const memoryPerFileByte = 8 // generous, since a running ZooKeeper must not be killed for lack of memory
+	dirs := p.old.settings.dirs()
+	original := *p.config
+	original.DataDir = dirs[0]
+	original.DataLogDir = dirs[len(dirs)-1]
+	need := memoryPerFileByte * (newestFileBytes(original.DataDir, "snapshot.*") + newestFileBytes(original.DataLogDir, "log.*"))
+	if available, _ := availableMemory(); p.running != "" && available < need { // 0 if it is not known
+		p.warnf("too little memory is free to try the import beside ZooKeeper: repeat the dry run once ZooKeeper is stopped")
+		return nil
+	}
+	err := readerOf(dirs...).Try(func() error {
+		_, _, err := importer.CheckImport(&original, persistence.Options{}, zerolog.Nop())
+		return err
+	})
+	if _, ofFile := errors.AsType[*zookeeper.FileError](err); ofFile && p.running != "" { // a file that grows may look damaged
+		p.warnf("the import could not be tried while ZooKeeper writes (%v): repeat the dry run", err)
+		return nil
+	}
+	return err
 }
 
 func (p *offlinePlan) checkTroupeIsStopped() error {

@@ -116,16 +116,10 @@ func (o *oldServer) findFiles() (files *zookeeper.Files, err error) {
 
 // findProcess returns the running ZooKeeper that has this server's zoo.cfg or its dataDir.
 func (o *oldServer) findProcess() (zkprocess.Server, bool) {
-	for _, s := range zkprocess.Servers() {
-		if zkprocess.IsSameFile(s.ConfigPath, o.path) {
-			return s, true
-		}
-		lines, _ := readProperties(s.ConfigPath) // without them, its open files still show
-		if zkprocess.IsSameFile(settings(config.ApacheSettings(lines, nil, s.WorkingDir)).value("dataDir"), o.settings.value("dataDir")) {
-			return s, true
-		}
+	if s, runs := zkprocess.Find(o.path); runs {
+		return s, true
 	}
-	return zkprocess.Server{}, false
+	return zkprocess.FindByDataDir(o.settings.value("dataDir"))
 }
 
 // whyRunning returns what shows that the server runs, or "". It may be embedded in another program, or run in a container.
