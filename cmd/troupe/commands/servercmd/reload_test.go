@@ -100,3 +100,20 @@ func TestReload_NamesTheChangedUsersButNoPassword(t *testing.T) {
 		t.Errorf("a second reload prints %q, want no changes", again)
 	}
 }
+
+func TestReload_RefusesAJAASFileWithoutUsers(t *testing.T) {
+	t.Parallel()
+	servertest.ExpectAlarms(t, "reload_refused")
+	lines := cmdtest.JaasLines(t, "admin.enableServer=false")
+	s := cmdtest.Foreground(t, lines...)
+	_, jaas, _ := strings.Cut(lines[0], "=")
+	cmdtest.Expect(t, 0, "Created", "cli", "--server", s.Addr, "create", "/private", "value", "sasl:bob:r")
+	for content, why := range map[string]string{
+		"": "",
+		"Server { org.apache.zookeeper.server.auth.DigestLoginModule required; };": "no user left",
+	} {
+		cmdtest.WriteAtomically(t, jaas, content)
+		cmdtest.Expect(t, 1, why, "reload", cmdtest.ConfigOf(s))
+		cmdtest.Expect(t, 0, "value", "cli", "--server", s.Addr, "--auth", "sasl:bob:bobsecret", "get", "/private")
+	}
+}
