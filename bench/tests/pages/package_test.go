@@ -139,3 +139,29 @@ await active_is first
 fails systemctl is-failed second
 test $(wc -l <started) = 3`)
 }
+
+func TestPackage_ServicesWaitForTheirVolumes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "zk1")
+	s.install(currentPackage(t), "zk1")
+	s.run("zk1", `for name in data log backup; do
+	install -d -o troupe /disks/$name /srv/$name
+	echo "/disks/$name /srv/$name none bind,nofail" >>/etc/fstab
+done
+systemctl daemon-reload; mount -a
+printf 'dataDir=/srv/data/zk\ndataLogDir=/srv/log\nclientPort=2181\n' >/etc/troupe/zoo.cfg
+printf 'BACKUP_TO=/srv/backup/zk\nBACKUP_OPTIONS=--every 1s\n' >/etc/troupe/backup.env
+systemctl start troupe; troupe cli create /kept value; systemctl stop troupe
+umount /srv/data /srv/log /srv/backup
+
+fails systemctl start troupe
+systemctl start troupe-backup
+for name in data log; do
+	await grep "/srv/$name is not mounted" /var/log/troupe/troupe.log
+	test -z "$(ls -A /srv/$name)"; mount /srv/$name
+done
+await troupe cli get /kept
+await sh -c 'journalctl -u troupe-backup | grep "/srv/backup is not mounted"'
+test -z "$(ls -A /srv/backup)"; mount /srv/backup
+await troupe backup verify /disks/backup/zk`)
+}
