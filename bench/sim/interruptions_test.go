@@ -1,3 +1,5 @@
+//go:build integration
+
 package sim
 
 import (
@@ -7,14 +9,6 @@ import (
 
 	"troupe/bench/servers/servertest"
 )
-
-func (c *ResubmissionCounts) add(o ResubmissionCounts) {
-	c.All += o.All
-	c.Repeated += o.Repeated
-	c.LocalSession += o.LocalSession
-	c.ByObserver += o.ByObserver
-	c.FiveVoters += o.FiveVoters
-}
 
 // uncovered returns the circumstances under which nothing was resubmitted.
 func (c *ResubmissionCounts) uncovered() (names []string) {

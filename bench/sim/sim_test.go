@@ -303,3 +303,11 @@ func runScenario(t *testing.T, s Scenario, longSeeds int) (sum Result) {
 	t.Logf("%+v", sum)
 	return sum
 }
+
+func (c *ResubmissionCounts) add(o ResubmissionCounts) {
+	c.All += o.All
+	c.Repeated += o.Repeated
+	c.LocalSession += o.LocalSession
+	c.ByObserver += o.ByObserver
+	c.FiveVoters += o.FiveVoters
+}

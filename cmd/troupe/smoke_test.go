@@ -11,7 +11,7 @@ import (
 
 // runAsTroupe in the environment makes the test binary run main. A binary that the test built would be hidden from the go
 // command, which would then repeat a cached pass after the server was broken.
-const runAsTroupe = "TROUPE_TEST_RUN_MAIN"
+const runAsTroupe = "SMOKE_TEST_RUN_MAIN"
 
 func init() {
 	if os.Getenv(runAsTroupe) != "" {
