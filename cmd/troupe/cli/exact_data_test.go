@@ -80,6 +80,7 @@ func TestPut_RefusesLikelyMistakes(t *testing.T) {
 		{args: []string{"/a"}, in: null, refusal: "the input is empty", want: "other.conf"},
 		{args: []string{"/a", "app.conf"}, refusal: "printf %s NAME | troupe cli put PATH", want: "other.conf"},
 		{args: []string{"/a"}, in: strings.NewReader("app.conf"), want: "app.conf"},
+		{args: []string{"/a", "-"}, in: strings.NewReader("piped"), refusal: "leave out the hyphen", want: "app.conf"},
 		{args: []string{"/a", "."}, want: "."},
 		{args: []string{"/a", ""}},
 	} {

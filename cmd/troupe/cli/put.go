@@ -37,6 +37,9 @@ func put(c *invocation) error {
 // refuseMistake returns an error for a value that is probably not the one that the user means to store.
 func refuseMistake(c *invocation, path, value string) error {
 	if !c.dataWasInput {
+		if value == "-" {
+			return usageErrorf("Nothing was stored. To store the standard input, leave out the hyphen. To store a hyphen, use set or create")
+		}
 		if info, err := os.Stat(value); err == nil && info.Mode().IsRegular() {
 			return usageErrorf("Nothing was stored, because %q is the name of a file. To store its content, run: troupe cli put PATH <FILE. "+
 				"To store the name itself, run: printf %%s NAME | troupe cli put PATH, or use set or create", value)
