@@ -47,3 +47,30 @@ func TestChooseComplete_UnreadableLogCountsAsWrites(t *testing.T) {
 		})
 	}
 }
+
+func TestReview_AsksIfTheSuccessorRunsOnOtherMachines(t *testing.T) {
+	type voters = map[string]string
+	production := voters{"1": "zk1:2888", "2": "zk2:2888"}
+	for name, c := range map[string]struct {
+		earlier, later voters
+		target         *targetIdentity
+		asks           bool
+	}{
+		"in place":                   {earlier: production, later: production},
+		"with one survivor":          {earlier: production, later: voters{"1": "zk1:2888", "3": "zk3:2888"}},
+		"standalone":                 {},
+		"on a copy":                  {earlier: production, later: voters{"1": "drill1:2888"}, asks: true},
+		"on a standalone copy":       {earlier: production, asks: true},
+		"the target has moved there": {earlier: production, target: &targetIdentity{clusterID: "later"}},
+		"the target has had both":    {earlier: production, target: &targetIdentity{clusterID: "next", replaced: []string{"later"}}},
+		"the target is the original": {earlier: production, later: production, target: &targetIdentity{clusterID: "earlier"}, asks: true},
+	} {
+		all := []timeline{
+			{number: 1, m: &Manifest{ClusterID: "earlier", Voters: c.earlier}},
+			{number: 2, m: &Manifest{ClusterID: "later", Voters: c.later, Predecessors: []Predecessor{{Timeline: 1}}}},
+		}
+		if got := c.target.review(only(all[1]), all); (got.question != "") != c.asks {
+			t.Errorf("%s: question = %q, want one: %t", name, got.question, c.asks)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"troupe/actors/config"
@@ -108,26 +109,37 @@ func (t *targetIdentity) descendsFrom(l timeline, all []timeline) (descends bool
 }
 
 // review turns a choice into a question if the target's data speak against it. The target may be nil.
+//
+// A restore or a recovery on a copy of the disks records the same succession as one on the originals. It shows by a target
+// that still has the replaced data, or by the servers' addresses.
 func (t *targetIdentity) review(c choice, all []timeline) choice {
-	if t == nil || c.question != "" || c.timelines[0].m.readErr != nil {
+	if c.question != "" || c.timelines[0].m.readErr != nil {
 		return c
 	}
 	l := c.timelines[0]
-	kin := t.kinship(l.m)
-	isSucceeded := slices.ContainsFunc(all, func(later timeline) bool { return later.succeeds(l) })
-	if kin != kinNone && kin < kinSame && !isSucceeded { // the target has gone on without transactions that no operator has discarded
-		return choice{timelines: c.timelines, question: whyOtherWrites}
+	if t != nil {
+		kin := t.kinship(l.m)
+		isSucceeded := slices.ContainsFunc(all, func(later timeline) bool { return later.succeeds(l) })
+		switch {
+		case kin != kinNone && kin < kinSame && !isSucceeded: // the target has gone on without writes that no operator has discarded
+			return choice{timelines: c.timelines, question: whyOtherWrites}
+		case kin != kinNone, slices.Contains(t.replaced, l.m.ClusterID), t.descendsFrom(l, all):
+			return c
+		}
 	}
-	if kin != kinNone || slices.Contains(t.replaced, l.m.ClusterID) || t.descendsFrom(l, all) {
-		return c
-	}
-	// A restore or a recovery on a copy of the disks records the same succession as one on the originals.
 	for _, earlier := range l.withAncestors(all) {
-		if t.kinship(earlier.m) >= kinSame {
-			return choice{timelines: []timeline{earlier, l}, question: whyTargetMissedIt}
+		isTargets := t != nil && t.kinship(earlier.m) >= kinSame
+		if isTargets || l.succeeds(earlier) && areOnOtherMachines(l.m, earlier.m) {
+			return choice{timelines: []timeline{earlier, l}, question: whyMayBeOnCopy}
 		}
 	}
 	return c
+}
+
+// areOnOtherMachines reports whether two timelines have no voter's address in common. A standalone server records none.
+func areOnOtherMachines(a, b *Manifest) bool {
+	isShared := func(address string) bool { return slices.Contains(slices.Collect(maps.Values(b.Voters)), address) }
+	return len(a.Voters)+len(b.Voters) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(a.Voters)), isShared)
 }
 
 // compareWith notes in the Store of the chosen timeline how it relates to the target's data.
