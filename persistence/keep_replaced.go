@@ -17,8 +17,7 @@ import (
 
 // A snapshot from the leader may replace data that no other member has. Such data are not deleted but moved to
 // troupe.before-<time> in dataDir and dataLogDir, as in a restore. The metadata file "aside" records the pending move,
-// so that it is completed after a crash. Releases up to commit 2588b20 ignore the file, and delete the data. Its last line is
-// the copy's metadata.CopyNote, which releases up to 0.12.0 neither write nor read.
+// so that it is completed after a crash. Its last line, which older files lack, is the copy's metadata.CopyNote.
 
 const (
 	quarantineRecordFormat = "pair %d\nsuffix %s\n"

@@ -8,7 +8,7 @@ const operatorMark = "troupe-operator,"
 
 // ByOperator returns the request marked as an operator's. A Troupe leader executes such a request from a super user
 // even with reconfigEnabled=false, which then still disables the reconfig of applications and of zkCli.sh. It refuses
-// the request if the new membership could not elect a leader. Releases before 0.3.0 cannot parse the mark.
+// the request if the new membership could not elect a leader.
 func (r *Reconfig) ByOperator() *Reconfig {
 	marked := *r
 	marked.Leaving = operatorMark + r.Leaving

@@ -16,7 +16,7 @@ type Baseline struct {
 	Version wire.Zxid `json:"version,omitempty"`
 }
 
-// baselineFile holds a Baseline as JSON. Release 0.8.0 and earlier ignore it.
+// baselineFile holds a Baseline as JSON.
 var baselineFile = File{Name: "baseline", description: "the server.N lines"}
 
 // BaselineOf returns the baseline that is stored in dataDir, or the zero value.

@@ -9,7 +9,7 @@ import (
 )
 
 // copyNoteFile is in a directory troupe.before-<time> that a leader's snapshot has caused, and has a CopyNote as one line of
-// JSON. Releases up to 0.12.0 neither write nor read it.
+// JSON. Older copies have none.
 var copyNoteFile = File{Name: "kept", description: "why a copy of the data is kept"}
 
 // CopyNote describes a copy of replaced data.

@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// lostWritesFile has the reports of lost writes, as one line of JSON. Releases up to 0.3.0 ignore it.
+// lostWritesFile has the reports of lost writes, as one line of JSON.
 var lostWritesFile = File{Name: "lost-writes", description: "the reports of lost writes"}
 
 // LostWrites returns the stored reports of committed writes that the ensemble has lost.

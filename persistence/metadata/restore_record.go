@@ -22,10 +22,10 @@ type RestoreRecord struct {
 	// Unlike RetiredClusterIDs, they include the ids of standalone servers.
 	Predecessors []string `json:"predecessors,omitempty"`
 	// ReplacedZxids has the last zxid of the replaced data, by cluster id. The operator has not given up any later write.
-	// Releases up to 0.4.0 record neither this nor Origin.
+	// Older records have neither this nor Origin.
 	ReplacedZxids map[string]wire.Zxid `json:"replaced_zxids,omitempty"`
 	Origin        RestoreOrigin        `json:"origin,omitzero"`
-	// Recovery is set, instead of RestorePoint, after 'troupe ensemble recover'. Releases up to 0.9.0 ignore it.
+	// Recovery is set, instead of RestorePoint, after 'troupe ensemble recover'.
 	Recovery *peermsg.Recovery `json:"recovery,omitempty"`
 	// FormerMembers has the server.N lines that the recovery has replaced on this disk.
 	FormerMembers string `json:"former_members,omitempty"`

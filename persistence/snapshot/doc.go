@@ -13,7 +13,7 @@
 //	"mformat"          's' format(u32)
 //	"mapplied"         zxid(u64) digest(u64)
 //	"meval"            the cluster version (u8) of the record at that zxid; none: 1
-//	"mpair"            a random id that the log has too; releases before 0.3.0 ignore it
+//	"mpair"            a random id that the log has too
 //
 // With a record of cluster version 2 or later, the format becomes 3 (since commit a472d00), because an older release
 // would apply later records by other rules than the ensemble. From cluster version 7 on it is 4: commit a337e7b8 and

@@ -38,18 +38,18 @@
 //	                   that end an epoch, which elections need (log_epochs.go). It may
 //	                   be missing
 //	"msince"           milliseconds since 1970 (u64) of the first start that timed
-//	                   containers which never had a child. An older version ignores it
+//	                   containers which never had a child
 //	"mvouches"         01: not intact, 02: intact; none: intact if it has records, see
-//	                   Log.IsIntact. An older version ignores it on a standalone server
+//	                   Log.IsIntact on a standalone server
 //	"mhistory"         first epoch(u32) number(u64) of each entry of the epoch history, in order
-//	                   (log_history.go). Releases up to commit 2588b20 ignore it
+//	                   (log_history.go)
 //	"mruns"            first zxid(u64) id(u64) of each run of a standalone server, in order
-//	                   (log_history.go). Releases up to 0.11.0 ignore it
+//	                   (log_history.go)
 //	"madopted"         01 or 02 (create.go): the data were imported, and no
-//	                   epoch was entered since. An older version ignores it
-//	"mpair"            a random id that the snapshot has too. Releases before 0.3.0 ignore it
+//	                   epoch was entered since
+//	"mpair"            a random id that the snapshot has too
 //	"memptied"         01: a repair has discarded the server's data, so the server must
-//	                   not bootstrap an ensemble. Releases before 0.3.0 ignore it
+//	                   not bootstrap an ensemble
 //
 // Records with zxids up to low are gone. The first record's prev and index
 // continue low, and those of each other record continue the one before. Zxids may

@@ -20,7 +20,7 @@ type AdminRequest struct {
 	IDs              []wire.ID `json:"IDs"`
 	Authenticated    bool      `json:"Authenticated,omitempty"`
 	UnverifiedDigest string    `json:"UnverifiedDigest,omitempty"`
-	// Channel names what the caller's connection proves besides its identities. Releases before 0.11.0 neither send nor read it.
+	// Channel names what the caller's connection proves besides its identities.
 	Channel string `json:"Channel,omitempty"`
 	// HasAuthorization reports that the caller sent an Authorization header. Its content is never relayed.
 	HasAuthorization bool `json:"HasAuthorization,omitempty"`

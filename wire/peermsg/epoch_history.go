@@ -23,8 +23,8 @@ type EpochHistory []LeaderTenure
 
 // An election takes two entries.
 const (
-	// maxTenures is the maximum number of entries in an EpochHistory. Releases up to 0.12.0 keep 128 when they lead, but store
-	// whatever their leader sends, and repeat it as JSON in each Hello: twice, after a recovery. So much fits in MaxHelloBytes.
+	// maxTenures is the maximum number of entries in an EpochHistory. Servers repeat it as JSON in each Hello:
+	// twice, after a recovery. So much fits in MaxHelloBytes.
 	maxTenures = 512
 	// recentTenures is the number of entries in the result of Recent.
 	recentTenures = 128

@@ -68,9 +68,7 @@ const (
 	codeLinkEnd   uint8 = 5
 )
 
-// entries encodes each broken link as two entries, one for each end, in a way that release 0.3.0 ignores. Its followers
-// look faults up by server id, so the ids are masked. Its leaders take a learner's last entry for the fault of its disk,
-// so the disks come last.
+// entries encodes each broken link as two entries, one for each end, with masked ids. The disks come last.
 func (f Faults) entries() (all []faultEntry) {
 	for _, l := range f.Links {
 		all = append(all, faultEntry{maskID(l.Server), codeLinkEnd}, faultEntry{maskID(l.Peer), codeLinkEnd})

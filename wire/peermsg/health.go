@@ -12,7 +12,6 @@ type Health struct {
 	LastZxidPerEpoch []wire.Zxid   `json:"ends,omitempty"`     // last zxid of each epoch in the server's log, newest first
 	Membership       string        `json:"servers,omitempty"`  // the active configuration, as in /zookeeper/config
 
-	// Releases before 0.3.0 do not send the following fields.
 	History EpochHistory `json:"history,omitempty"`
 	// LogIntact says that the log has all that the server has acknowledged, and LogLost that it may not. Neither is set
 	// while the log is closed.

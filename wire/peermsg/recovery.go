@@ -16,7 +16,7 @@ type Recovery struct {
 	// FormerID is the server whose acknowledged records the disk has, or wire.Nobody if its log was incomplete.
 	FormerID wire.ServerID `json:"former_id"`
 
-	// Log says who has written the recovered disk. Releases up to 0.11.0 do not record it.
+	// Log says who has written the recovered disk. Older stored recoveries lack it.
 	Log *RecoveredLog `json:"log,omitempty"`
 
 	// Pending says that no leader has chosen or replaced the data yet. The log stores that, as its import flag.

@@ -1,7 +1,6 @@
 package peermsg
 
-// LeaseRenewalBit marks the request id of a sync that only acknowledges the TouchSessions before it. Leaders of release
-// 0.6.0 and earlier treat it as any sync.
+// LeaseRenewalBit marks the request id of a sync that only acknowledges the TouchSessions before it.
 const LeaseRenewalBit = 1 << 62
 
 // IsUrgent reports whether session leases depend on a message. Urgent messages keep their order among themselves, but
