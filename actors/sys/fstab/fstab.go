@@ -3,7 +3,10 @@
 package fstab
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,49 +18,72 @@ import (
 // Path is the file that lists the volumes.
 const Path = "/etc/fstab"
 
-// Entry is a line of the file.
-type Entry struct {
+// entry is a line of the file.
+type entry struct {
 	Source, Point string
 	Options       []string
 }
 
-// Read returns this machine's entries.
-func Read() []Entry {
-	text, _ := os.ReadFile(Path) // a machine need not have one
-	return Parse(string(text))
-}
-
-// Parse leaves out the root, and swap space.
-func Parse(text string) (entries []Entry) {
+// parse leaves out the root, and swap space.
+func parse(text string) (entries []entry) {
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace
 	for line := range strings.Lines(text) {
 		fields := append(strings.Fields(line), "", "", "", "")
 		point := filepath.Clean(unescape(fields[1]))
 		if !strings.HasPrefix(fields[0], "#") && filepath.IsAbs(point) && point != "/" && fields[2] != "swap" {
-			entries = append(entries, Entry{Source: unescape(fields[0]), Point: point, Options: strings.Split(unescape(fields[3]), ",")})
+			entries = append(entries, entry{Source: unescape(fields[0]), Point: point, Options: strings.Split(unescape(fields[3]), ",")})
 		}
 	}
 	return entries
 }
 
-// CheckMounted returns an error if one of the directories, which need not exist, belongs on a volume that is not mounted.
-func CheckMounted(dirs ...string) error {
-	mounts, err := proc.Mounts("/proc/self")
-	if err != nil {
-		return nil // without /proc, every volume would seem to be missing
+// CheckMounted returns an error if one of the directories, which need not exist, belongs on a volume that is not mounted. If the
+// volumes cannot be listed, it refuses only what looks like such a volume, so that a server with data keeps starting.
+func CheckMounted(dirs ...string) error { return checkMounted(Path, "/proc/self", dirs) }
+
+func checkMounted(path, processDir string, dirs []string) error {
+	text, unreadable := os.ReadFile(path)
+	if errors.Is(unreadable, fs.ErrNotExist) { // as in most containers
+		return nil
 	}
-	entries := Read()
+	entries := parse(string(text))
+	mounts, noMounts := proc.Mounts(processDir) // without them, every listed volume seems to be missing
+	var empty []string
 	for _, dir := range dirs {
-		if point := missingVolume(entries, mounts, dir); point != "" {
+		switch point := missingVolume(entries, mounts, dir); {
+		case unreadable != nil, point != "" && noMounts != nil:
+			if at := emptyAncestor(dir); at != "" {
+				empty = append(empty, filepath.Join(at, "lost+found"))
+			}
+		case point != "":
 			return fmt.Errorf("the volume at %s is not mounted, although %s lists it, so %s would be on the wrong disk: mount the volume. "+
 				"If it is permanently gone, remove its line from that file", point, Path, dir)
 		}
 	}
+	if len(empty) > 0 {
+		return fmt.Errorf("an empty directory may be a volume that is not mounted, and there is no way to tell (%v): mount the volume, "+
+			"or let this user read that file. If no volume is missing, create the directory %s",
+			cmp.Or(unreadable, noMounts), strings.Join(slices.Compact(slices.Sorted(slices.Values(empty))), " and "))
+	}
 	return nil
 }
 
+// emptyAncestor returns the part of a path that exists if that directory is empty, as a mount point without its volume is.
+// Otherwise it returns "".
+func emptyAncestor(path string) string {
+	for at := RealPath(path); ; at = filepath.Dir(at) {
+		files, err := os.ReadDir(at)
+		switch {
+		case err == nil && len(files) == 0:
+			return at
+		case !errors.Is(err, fs.ErrNotExist), at == filepath.Dir(at):
+			return ""
+		}
+	}
+}
+
 // missingVolume returns the listed mount point whose mount would hide what is now at dir, or "".
-func missingVolume(entries []Entry, mounts []proc.Mount, dir string) string {
+func missingVolume(entries []entry, mounts []proc.Mount, dir string) string {
 	real, holder := RealPath(dir), "/"
 	for _, m := range mounts {
 		if IsBelow(real, m.Point) && len(m.Point) > len(holder) && !isBoundOntoItself(m, mounts) {
@@ -80,7 +106,7 @@ func missingVolume(entries []Entry, mounts []proc.Mount, dir string) string {
 
 // isMountedSubvolume recognizes a subvolume of btrfs that is mounted at its natural path, such as /@/var at /var below the
 // root /@. That mount looks as if it were bound onto itself.
-func isMountedSubvolume(e Entry, point string, mounts []proc.Mount) bool {
+func isMountedSubvolume(e entry, point string, mounts []proc.Mount) bool {
 	return slices.ContainsFunc(e.Options, func(option string) bool {
 		name, value, _ := strings.Cut(option, "=")
 		return slices.ContainsFunc(mounts, func(m proc.Mount) bool {

@@ -1,6 +1,7 @@
 package fstab
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -46,9 +47,39 @@ func TestMissingVolume(t *testing.T) {
 		{name: "a comment", fstab: "#" + listed, dir: point},
 		{name: "a line that only sets options", fstab: top + " " + top + " none bind,noexec", dir: point},
 	} {
-		got := missingVolume(Parse(c.fstab), append(c.mounts, root), c.dir)
+		got := missingVolume(parse(c.fstab), append(c.mounts, root), c.dir)
 		if (got == point) != c.isMissing || got != "" && got != point {
 			t.Errorf("%s: got %q, want a missing volume = %t", c.name, got, c.isMissing)
+		}
+	}
+}
+
+func TestCheckMounted_WithoutItsSourcesRefusesOnlyAnEmptyDirectory(t *testing.T) {
+	top := RealPath(t.TempDir())
+	point, listed, other := top+"/srv", top+"/fstab", top+"/other"
+	err := errors.Join(os.MkdirAll(point+"/used/files", 0o700), os.Mkdir(point+"/empty", 0o700),
+		os.WriteFile(listed, []byte("/dev/b "+point+" ext4 nofail"), 0o600), os.WriteFile(other, []byte("/dev/b /other ext4"), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const self, noProc = "/proc/self", "/nonexistent"
+	unreadable := top // also for root
+	for name, c := range map[string]struct {
+		fstab, processDir, dir string
+		isRefused              bool
+	}{
+		"no fstab":                       {fstab: top + "/none", processDir: noProc, dir: "/empty"},
+		"unreadable, and empty":          {fstab: unreadable, processDir: self, dir: "/empty", isRefused: true},
+		"unreadable, and below that":     {fstab: unreadable, processDir: self, dir: "/empty/zk/troupe", isRefused: true},
+		"unreadable, and files":          {fstab: unreadable, processDir: self, dir: "/used"},
+		"unreadable, and beside files":   {fstab: unreadable, processDir: self, dir: "/used/new"},
+		"no /proc, and empty":            {fstab: listed, processDir: noProc, dir: "/empty", isRefused: true},
+		"no /proc, and files":            {fstab: listed, processDir: noProc, dir: "/used"},
+		"no /proc, and no listed volume": {fstab: other, processDir: noProc, dir: "/empty"},
+	} {
+		err := checkMounted(c.fstab, c.processDir, []string{point + c.dir})
+		if (err != nil) != c.isRefused || err != nil && !strings.HasSuffix(err.Error(), " "+point+"/empty/lost+found") {
+			t.Errorf("%s: got %v, want a refusal: %t", name, err, c.isRefused)
 		}
 	}
 }
