@@ -337,6 +337,46 @@ func TestBootstrap_WaitsWithoutALimitOnceAClientHasSeenData(t *testing.T) {
 	}
 }
 
+func TestBootstrap_DoesNotOutvoteAnEmptyServerThatKnowsOfData(t *testing.T) {
+	five := quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}
+	for name, c := range map[string]struct {
+		own  peermsg.LogPosition
+		then []Event
+		want wire.ServerID
+	}{
+		"the fifth voter is silent":  {own: nothing, want: wire.Nobody},
+		"the fifth voter is empty":   {own: nothing, then: []Event{PeerConnected{Peer: 5}, Received{5, looking(wire.Nobody, nothing)}}, want: 4},
+		"that server has stopped":    {own: nothing, then: []Event{PeerDisconnected{1}}, want: 4},
+		"the operator gives them up": {want: 4},
+	} {
+		e := New(4, five)
+		out := e.Step(StartElection{Config: five, LogPosition: c.own}, nil)
+		for id, vote := range []wire.ServerID{wire.Nobody, 4, 4} {
+			e.Step(PeerConnected{Peer: wire.ServerID(id + 1)}, nil)
+			n := looking(vote, c.own)
+			n.Electable = false
+			out = e.Step(Received{wire.ServerID(id + 1), n}, out)
+		}
+		for _, ev := range c.then {
+			if r, is := ev.(Received); is {
+				r.Notification.Electable = false
+			}
+			out = e.Step(ev, out)
+		}
+		for i := 0; i < len(out); i++ { // every timer expires
+			switch timer := out[i].(type) {
+			case AwaitAbsentVoters:
+				out = e.Step(TimerExpired(timer), out)
+			case StartFinalizeTimer:
+				out = e.Step(TimerExpired(timer), out)
+			}
+		}
+		if got := elected(out); got != c.want {
+			t.Errorf("%s: elected %d, want %d", name, got, c.want)
+		}
+	}
+}
+
 func TestImport_WaitsOnlyForAVoterThatMayHaveLaterFiles(t *testing.T) {
 	files := StartElection{Config: three, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}}
 	e, _ := empty(t, files)

@@ -255,7 +255,7 @@ func (e *Elector) isElectable() bool {
 	case e.ineligible, e.slow:
 		return false
 	case e.view().Servers[e.self].Kind == origin.Recovered && e.judge(e.self).Wait.Cause != origin.NoWait:
-		return false // release 0.10.0 votes for any recovered disk that stands
+		return false // it would take the votes from an equal disk that has reached all voters
 	case e.unverified && e.reachesServedCandidate():
 		return false
 	}

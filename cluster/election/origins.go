@@ -47,12 +47,14 @@ func (e *Elector) noteReport(id wire.ServerID, n *peermsg.Notification) {
 	if n.State != peermsg.Looking && p.CurrentEpoch != 0 && !p.LostLog && !e.announced[id].IsImportAt(p.LastZxid) {
 		p.LogIntact = true
 	}
-	e.known[id] = origin.Server{Origin: e.announced[id].At(p), Answers: true}
+	e.known[id] = origin.Server{Origin: e.announced[id].At(p), Answers: true,
+		WithholdsVote: n.State == peermsg.Looking && n.Leader == wire.Nobody}
 }
 
 func (e *Elector) noteSilent(id wire.ServerID, loading bool) {
 	s := e.known[id]
 	s.Answers = false
+	s.WithholdsVote = false
 	s.Loading = loading
 	e.known[id] = s
 }

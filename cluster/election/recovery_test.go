@@ -43,6 +43,18 @@ func TestElector_RecoveredDiskStandsOnlyIfItIsTheNewestOfAll(t *testing.T) {
 	}
 }
 
+// Server 3 cannot reach server 1. If it stood all the same, its higher id would take the vote of server 2, which has compared all disks.
+func TestElector_RecoveredDiskThatMissesAVoterVotesForOneThatDoesNot(t *testing.T) {
+	disk := peermsg.LogPosition{LastZxid: 5}
+	e := New(3, three)
+	e.Step(StartElection{Config: three, LogPosition: disk, Stored: origin.Stored{RecoveryIsPending: true}}, nil)
+	e.Step(PeerConnected{Peer: 2}, nil)
+	e.Step(Received{2, looking(2, disk)}, nil)
+	if got := e.State(); got.Leader != 2 || got.Electable {
+		t.Errorf("got %+v, want only a vote for server 2", got)
+	}
+}
+
 // Server 1 is empty and has trustEmptyServers. It starts last, and links to member 2 a moment before it links to the
 // recovered server 3, which refuses that member.
 func TestElector_TrustedServerElectsNoMemberBeforeItsOtherLinksAreUp(t *testing.T) {

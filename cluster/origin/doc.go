@@ -7,7 +7,8 @@
 //
 //   - A quorum of members elects as Zab does. So does a quorum of imports, which are the disks of another ensemble's members,
 //     once it has waited for later files. The files of a standalone ZooKeeper are no such quorum, and wait as standalone data do.
-//   - Empty voters that meet a client which has seen data wait for the silent voters without a limit.
+//   - Empty voters that meet a client which has seen data wait for the silent voters without a limit, and so do the
+//     empty voters that are linked to them.
 //   - Any other candidate's log contains every log that a voter is known to have had. Package handshake links only
 //     logs of which one contains the other, so the logs of linked servers can be compared by their ends.
 //   - silentVoterPeriods says how long each kind of candidate waits for a voter of which nothing is known.
