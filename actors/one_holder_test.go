@@ -57,6 +57,27 @@ func TestEnsemble_ConcurrentSequentialCreatesNeverWrapTheCounter(t *testing.T) {
 	}
 }
 
+func TestEnsemble_AFailedRaiseLeavesTheCounterUsable(t *testing.T) {
+	t.Parallel()
+	e := newEnsemble(t, 3)
+	e.startAll()
+	ctx := wait.Context(t)
+	c := e.dial((e.leader() + 1) % 3)
+	create := &wire.Create{Kind: wire.OpCreate, Path: "/lock/", ACL: wire.OpenACL, Mode: wire.ModePersistentSequential}
+	raise := &wire.RaiseVersions{Path: "/lock", NextSequence: math.MaxInt32}
+	parent := &wire.Create{Kind: wire.OpCreate, Path: "/lock", ACL: wire.OpenACL}
+	if _, err := c.Multi(ctx, parent, raise, create); !errors.Is(err, wire.BadArguments) {
+		t.Fatalf("a create behind the raise: got %v, want BadArguments", err)
+	}
+	if _, err := c.Multi(ctx, raise); !errors.Is(err, wire.NoNode) {
+		t.Fatalf("a raise without the znode: got %v, want NoNode", err)
+	}
+	wait.Until(t, "a create succeeds", func() bool {
+		_, err := c.Multi(ctx, parent, create)
+		return err == nil
+	})
+}
+
 // The witness has the shorter timeout too, and a later deadline, so its expiry proves that the shorter timeout has passed.
 func TestEnsemble_ALongerTimeoutOutlastsItsConnectionAndTheLeader(t *testing.T) {
 	t.Parallel()

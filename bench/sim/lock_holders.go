@@ -63,6 +63,9 @@ func (w *world) planExhaustedCounters() {
 		w.at(at, func() {
 			w.orderAtLeader(&wire.Multi{Ops: []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: parent, ACL: wire.OpenACL},
 				&wire.RaiseVersions{Path: parent, NextSequence: math.MaxInt32 - int32(w.rnd.IntN(12))}}})
+			for range 3 { // before the tree has reported the counter
+				w.orderAtLeader(&wire.Create{Kind: wire.OpCreate, Path: parent + "/", ACL: wire.OpenACL, Mode: wire.ModePersistentSequential})
+			}
 		})
 		for range 10 {
 			w.at(at+w.randUpTo(3*time.Second), func() { w.createChildren(parent) })
@@ -93,7 +96,7 @@ func (w *world) orderAtLeader(q wire.Request) {
 
 // reportCounters tells a leader about the sequence counters that a record has changed.
 func (n *node) reportCounters() {
-	if report, isNeeded := n.tree.ReportHighCounters(false); isNeeded && n.sessions != nil {
+	if report, isNeeded := n.tree.ReportHighCounters(false); n.sessions != nil && (isNeeded || n.sessions.Sequences.AwaitsReport()) {
 		n.sessions.Sequences.OnReport(report)
 	}
 }

@@ -14,6 +14,10 @@ var (
 	plain      = &wire.Create{Kind: wire.OpCreate, Path: "/lock/n", ACL: wire.OpenACL}
 )
 
+func raiseTo(next int32) *wire.Multi {
+	return &wire.Multi{Ops: []wire.Request{&wire.RaiseVersions{Path: "/lock", NextSequence: next}}}
+}
+
 // propose passes a request through the guard, undecoded as from a follower. It returns the record, and the codes of its refusal.
 func propose(t *testing.T, g *Guard, q wire.Request) (schema.Record, []wire.ErrorCode) {
 	var e wire.Encoder
@@ -46,6 +50,8 @@ func TestGuard_RefusesOnlySequentialCreatesThatWouldWrap(t *testing.T) {
 		"creates in flight":    {next: math.MaxInt32 - 2, inFlight: []wire.Request{plain, sequential}, request: sequential, want: refused},
 		"a multi": {next: math.MaxInt32 - 1, request: &wire.Multi{Ops: []wire.Request{sequential, sequential, plain}},
 			want: []wire.ErrorCode{wire.OK, wire.BadArguments, wire.RuntimeInconsistency}},
+		"behind a raise":        {next: High, inFlight: []wire.Request{raiseTo(math.MaxInt32 - 1), raiseTo(High), sequential}, request: sequential, want: refused},
+		"after a refused raise": {next: High, inFlight: []wire.Request{&wire.Multi{Ops: append(raiseTo(math.MaxInt32).Ops, sequential)}}, request: sequential},
 		"after a refused multi": {next: math.MaxInt32 - 1, inFlight: []wire.Request{&wire.Multi{Ops: []wire.Request{sequential, sequential}}},
 			request: sequential},
 	} {
@@ -80,5 +86,25 @@ func TestGuard_FollowsTheTree(t *testing.T) {
 		if _, codes := propose(t, &g, sequential); (codes != nil) != step.isRefused {
 			t.Errorf("%s: got the codes %v, want a refusal: %t", step.name, codes, step.isRefused)
 		}
+	}
+}
+
+func TestGuard_AnUnappliedRaiseConcernsOnlyItsOwnSession(t *testing.T) {
+	var g Guard
+	raise, _ := propose(t, &g, raiseTo(math.MaxInt32))
+	if _, codes := propose(t, &g, sequential); codes == nil {
+		t.Error("a create behind the raise is not refused")
+	}
+	raise.Zxid = 5
+	if g.OnCommitted([]schema.Record{raise}); !g.AwaitsReport() {
+		t.Error("the guard asks for no report, so it would never learn that the raise has failed")
+	}
+	other := []schema.Record{{Op: wire.OpCreate, Session: 8, Request: sequential}}
+	if g.Filter(other); other[0].Op == wire.OpError {
+		t.Error("another session's create is refused")
+	}
+	g.OnReport(Report{Zxid: 5})
+	if _, codes := propose(t, &g, sequential); codes != nil || g.AwaitsReport() {
+		t.Errorf("after the raise has failed: got the codes %v, and the guard awaits a report: %t", codes, g.AwaitsReport())
 	}
 }

@@ -37,9 +37,10 @@ type (
 	}
 	// Commit carries committed records, in zxid order. Sent by the leader or follower.
 	Commit struct {
-		Records []schema.Record
-		ReplyTo *actor.PID // the actor to notify with Applied once the records are applied; may be nil
-		Leader  *actor.PID // gets a sequence.Report if there is anything to report; nil on a follower
+		Records     []schema.Record
+		ReplyTo     *actor.PID // the actor to notify with Applied once the records are applied; may be nil
+		Leader      *actor.PID // gets a sequence.Report if there is anything to report; nil on a follower
+		WantsReport bool       // Leader gets a report in any case
 	}
 	// ListSessions asks for all sessions and this server's connections. Sent by the leader or follower; answered by
 	// SessionList.

@@ -6,12 +6,12 @@ import (
 	"troupe/cluster/sequence"
 )
 
-// reportHighCounters logs the sequence counters that are near their end, and sends them to the leader, which may be nil.
-func (t *Tree) reportHighCounters(c actor.Context, leader *actor.PID) {
+// reportHighCounters logs the sequence counters that are near their end, and sends them to the leader of a Commit.
+func (t *Tree) reportHighCounters(c actor.Context, m *Commit) {
 	report, isNeeded := t.o.Tree.ReportHighCounters(false)
 	t.warnOfHighCounters(report)
-	if isNeeded && leader != nil {
-		c.Send(leader, report)
+	if (isNeeded || m.WantsReport) && m.Leader != nil {
+		c.Send(m.Leader, report)
 	}
 }
 

@@ -40,7 +40,7 @@ func TestSequenceWarning_NamesTheZnodeBeforeAndAtTheEnd(t *testing.T) {
 		{createChild, "", 0},
 	} {
 		mustApply(t, tree, step.request)
-		tree.reportHighCounters(nil, nil)
+		tree.reportHighCounters(nil, &Commit{})
 		var logged []string
 		for _, e := range log.Entries(t)[seen:] {
 			logged = append(logged, fmt.Sprint(e["code"], " ", e["path"]))

@@ -242,7 +242,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		t.trackLargestSession(r)
 	}
 	if n := l.applied - first; n > 0 {
-		t.reportHighCounters(c, m.Leader)
+		t.reportHighCounters(c, m)
 		t.onApplied(c, n)
 	}
 	done = l.applied == len(m.Records)

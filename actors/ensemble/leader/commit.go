@@ -15,7 +15,7 @@ func (l *Leader) commit(c actor.Context, records []schema.Record) {
 	l.clients.OnCommitted(records)
 	l.sweep.onCommitted(records)
 	l.sessions.Sequences.OnCommitted(records)
-	m := &tree.Commit{Records: records, Leader: c.Self()}
+	m := &tree.Commit{Records: records, Leader: c.Self(), WantsReport: l.sessions.Sequences.AwaitsReport()}
 	if l.writes.HasWritesInFlight() {
 		m.ReplyTo = c.Self()
 	}

@@ -1,11 +1,8 @@
 package slab
 
-import "math"
+import "troupe/cluster/sequence"
 
-// highCounter is the value from which a sequence counter is near its end: 80 % of its range.
-const highCounter = math.MaxInt32 / 5 * 4
-
-// highCounters tracks the directories whose sequence counter has reached highCounter, or has wrapped.
+// highCounters tracks the directories whose sequence counter has reached sequence.High, or has wrapped.
 type highCounters struct {
 	all     map[uint32]struct{}
 	changed map[uint32]struct{} // a subset of all
@@ -14,7 +11,7 @@ type highCounters struct {
 
 // set records a directory's new counter.
 func (h *highCounters) set(dir uint32, counter int32) {
-	if uint32(counter) < highCounter { // a wrapped counter is negative
+	if uint32(counter) < sequence.High { // a wrapped counter is negative
 		h.forget(dir)
 		return
 	}
