@@ -26,11 +26,12 @@ type PeerData struct {
 	LastZxid     wire.Zxid // 0 if it is empty
 	ImportedZxid wire.Zxid // the end of its import; 0 if there was none, or if its release does not say
 	IsRestored   bool      // its data descend from a backup or a recovery
+	IsServing    bool      // it has a leader, so the ensemble needs no further import
 }
 
-// HasLaterData reports whether the peer has anything but a fresh import of ZooKeeper's files.
+// HasLaterData reports whether the peer has anything but a fresh import of ZooKeeper's files, which no leader serves yet.
 func (p PeerData) HasLaterData() bool {
-	return p.LastZxid != 0 && (p.IsRestored || p.LastZxid != p.ImportedZxid)
+	return p.LastZxid != 0 && (p.IsRestored || p.IsServing || p.LastZxid != p.ImportedZxid)
 }
 
 // openEmptied starts a server for which Facts.IsEmptied holds.

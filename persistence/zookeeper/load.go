@@ -24,6 +24,7 @@ type LoadResult struct {
 	Zxid              wire.Zxid // zxid of the last transaction
 	Snapshot          string    // path of the snapshot that was read; "": there was none
 	SkippedSnapshots  []error   // why newer snapshots were skipped
+	SkippedZxid       wire.Zxid // the latest transaction that the name of a skipped snapshot proves; 0 if there is none
 	Nodes             int       // znodes in the snapshot
 	Transactions      int       // transactions replayed on top of the snapshot
 	TornLog           string    // path of the last log if it ends with an incomplete transaction, else ""
@@ -105,6 +106,9 @@ func (l *loadState) loadSnapshot(begin func() Tree) error {
 			return err
 		}
 		l.result.SkippedSnapshots = append(l.result.SkippedSnapshots, err)
+		if s.zxid.Counter() != 0 { // otherwise the zxid is the start of an epoch
+			l.result.SkippedZxid = max(l.result.SkippedZxid, s.zxid)
+		}
 	}
 	return l.result.SkippedSnapshots[0]
 }

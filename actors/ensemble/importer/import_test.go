@@ -80,6 +80,7 @@ func TestImport_NoticesThatALogHasGrownSinceARehearsal(t *testing.T) {
 func TestImport_TakesDoubtfulFilesOnlyWithTrustCopiedData(t *testing.T) {
 	for refusal, harm := range map[string]func(*disk){
 		"has no transaction log": func(d *disk) { require.NoError(t, os.Remove(filepath.Join(d.cfg.DataDir, "version-2", "log.4"))) },
+		"the writes in between":  func(d *disk) { d.write("version-2/snapshot.5", []byte("ZKSN")) },
 		"digest mismatch":        func(d *disk) { d.write("version-2/log.4", append(session(4), setRoot(5, 7)...)) },
 	} {
 		d := newDisk(t)
@@ -88,6 +89,14 @@ func TestImport_TakesDoubtfulFilesOnlyWithTrustCopiedData(t *testing.T) {
 		d.cfg.TrustCopied = true
 		require.NoError(t, d.start())
 		d.cfg.TrustCopied = false
+		require.NoError(t, d.start())
+	}
+}
+
+func TestImport_SkipsADamagedSnapshotThatProvesNoLaterWrite(t *testing.T) {
+	for _, name := range []string{"snapshot.4", "snapshot.100000000"} {
+		d := newDisk(t)
+		d.write("version-2/"+name, []byte("ZKSN"))
 		require.NoError(t, d.start())
 	}
 }

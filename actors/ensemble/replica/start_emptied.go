@@ -66,6 +66,7 @@ func (s *starter) askPeer(ctx context.Context, line membership.Server) startup.P
 		p.HasAnswered = true
 		p.LastZxid = log.LastZxid
 		p.IsRestored = log.Restored
+		p.IsServing = log.Serving
 		p.ImportedZxid = progress.ImportedZxid
 		return p
 	}
