@@ -15,6 +15,17 @@ func (s *Server) DiskFault() peermsg.DiskFault { return peermsg.DiskFault(s.disk
 // SetDiskFault sets the result of DiskFault.
 func (s *Server) SetDiskFault(f peermsg.DiskFault) { s.diskFault.Store(uint32(f)) }
 
+// MetadataError returns why a metadata file in dataDir is out of date, or nil.
+func (s *Server) MetadataError() error {
+	if err := s.metadataError.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// SetMetadataError sets the result of MetadataError.
+func (s *Server) SetMetadataError(err error) { s.metadataError.Store(&err) }
+
 // DirErrors says why the server cannot write to dataDir and to a separate dataLogDir; nil where it can.
 type DirErrors struct{ Data, Log error }
 

@@ -91,6 +91,7 @@ type (
 		ID             wire.ServerID
 		Membership     string // the membership, in the format of /zookeeper/config
 		InitialCluster InitialCluster
+		HeldAddresses  string // see peermsg.NodeInfo
 	}
 	// RequestJoin asks the leader at an address to add this server. The answer goes to OnJoinResponse.
 	RequestJoin struct{ Leader string }
@@ -220,7 +221,7 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 			return refuseStandaloneData(servers, s)
 		}
 		if id, conflict := restore.DecideJoin(b.info, *s.NodeInfo, s.members); id != 0 {
-			return BecomeMember{id, s.NodeInfo.Membership, ""}
+			return joinAs(id, s.NodeInfo)
 		} else if conflict != "" {
 			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
@@ -228,7 +229,7 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		// A server that has left keeps its id, but must ask to rejoin, because the answering member's configuration may
 		// be out of date.
 		if initial, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(b.info.DiskID); ok && b.info.ID == 0 && listed && initial == number {
-			return BecomeMember{number, s.NodeInfo.Membership, InitialCluster(s.NodeInfo.InitialCluster)}
+			return BecomeMember{ID: number, Membership: s.NodeInfo.Membership, InitialCluster: InitialCluster(s.NodeInfo.InitialCluster)}
 		}
 		owner := memberWithID(servers, number)
 		// The member listed at this server's address has moved, so try the id that is listed at that member's new
@@ -240,7 +241,7 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		if listed && b.info.ID == 0 && !b.info.HasData && slices.Equal(s.members.Voters(), []wire.ServerID{number}) {
 			cause = OnlyObserverHasData // as the sole voter, it would elect itself and serve an empty tree
 		} else if listed && b.trustEmpty && owner == nil {
-			return BecomeMember{number, s.NodeInfo.Membership, ""}
+			return joinAs(number, s.NodeInfo)
 		}
 		leader = s.NodeInfo.Leader
 		if leader != "" {
@@ -266,6 +267,11 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		return Wait{Cause: OwnAddressUnknown}
 	}
 	return RequestJoin{leader}
+}
+
+// joinAs takes a member's membership, and its hold: a server that joins copies of production's disks must not dial production.
+func joinAs(id wire.ServerID, member *peermsg.NodeInfo) BecomeMember {
+	return BecomeMember{ID: id, Membership: member.Membership, HeldAddresses: member.HeldAddresses}
 }
 
 // sharesClusterWithSeed reports whether a server may belong to the same ensemble as a member at a seed address.
@@ -305,7 +311,7 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 	if rank >= len(missing) {
 		return BecomeMember{}, false
 	}
-	return BecomeMember{ID: missing[rank], Membership: member.NodeInfo.Membership}, true
+	return joinAs(missing[rank], member.NodeInfo), true
 }
 
 // soleVoterIsMissing reports whether the members that have answered are observers of one voter, which has not.
@@ -331,7 +337,7 @@ func memberWithID(servers []ProbeResult, id wire.ServerID) *peermsg.NodeInfo {
 // the request failed.
 func (b *Bootstrapper) OnJoinResponse(leader string, answer *peermsg.NodeInfo, detail string) Step {
 	if answer != nil && answer.AssignedID != 0 {
-		return BecomeMember{ID: answer.AssignedID, Membership: answer.Membership}
+		return joinAs(answer.AssignedID, answer)
 	}
 	if answer != nil {
 		detail = answer.PendingReason
@@ -357,7 +363,7 @@ func (b *Bootstrapper) seedFromStandalone(servers []ProbeResult, listening bool)
 		return Wait{Cause: AwaitingProbes}
 	}
 	alone := newInitialCluster([]initialMember{{b.info.DiskID, b.info.ServerLine}})
-	return BecomeMember{1, alone.Membership(), alone}
+	return BecomeMember{ID: 1, Membership: alone.Membership(), InitialCluster: alone}
 }
 
 // runAgreePhase runs the first phase of a bootstrap. All servers have answered, and none is a member.
@@ -434,7 +440,7 @@ func (b *Bootstrapper) runPromisePhase(all InitialCluster, servers []ProbeResult
 		}
 	}
 	if number, initial := all.IDOf(b.info.DiskID); initial {
-		return BecomeMember{number, all.Membership(), all}
+		return BecomeMember{ID: number, Membership: all.Membership(), InitialCluster: all}
 	}
 	return Wait{Cause: AwaitingAgreement}
 }

@@ -17,6 +17,7 @@ type MemberState struct {
 	EnsembleExists, Leaving, HasLeft bool
 	AbsentVoters                     string
 	FileLines                        string
+	HeldAddresses                    string
 	FormerSize                       int
 }
 
@@ -54,6 +55,7 @@ func (m *MemberState) RecordStep(s Step) {
 		m.ServerID = s.ID
 		m.Config = s.Membership
 		m.InitialCluster = string(s.InitialCluster)
+		m.HeldAddresses = s.HeldAddresses
 		m.Leaving = m.HasLeft
 		m.HasLeft = false
 		m.FormerSize = 0

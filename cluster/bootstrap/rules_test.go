@@ -203,9 +203,9 @@ func TestBootstrapper_WithdrawsItsAgreementWhileAPeerIsSilent(t *testing.T) {
 
 func TestBootstrapper_BecomesAMemberOnlyWithAnIDFromTheLeader(t *testing.T) {
 	for answer, want := range map[*peermsg.NodeInfo]Step{
-		nil:                                    Wait{Cause: JoinPending, Addresses: []string{"b"}, Detail: "timeout"},
-		{PendingReason: "paused"}:              Wait{Cause: JoinPending, Addresses: []string{"b"}, Detail: "paused"},
-		{AssignedID: 4, Membership: "members"}: BecomeMember{ID: 4, Membership: "members"},
+		nil:                       Wait{Cause: JoinPending, Addresses: []string{"b"}, Detail: "timeout"},
+		{PendingReason: "paused"}: Wait{Cause: JoinPending, Addresses: []string{"b"}, Detail: "paused"},
+		{AssignedID: 4, Membership: "members", HeldAddresses: "a:1"}: BecomeMember{ID: 4, Membership: "members", HeldAddresses: "a:1"},
 	} {
 		if got := New(Options{}).OnJoinResponse("b", answer, "timeout"); fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("got %+v, want %+v", got, want)

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"troupe/wire/peermsg"
 )
 
 // namesFormerPeer reports whether the file shows that the server still runs among the members with which it last served.
@@ -64,9 +66,11 @@ func (s Start) Hold() *Hold {
 // holdUntilDiscovered returns the hold of a self-managed server. Its File comes from the disk too, so it proves nothing.
 // Members that have all moved are held as well, and find each other at the addresses in ensemble.servers.
 func (s Start) holdUntilDiscovered() *Hold {
-	h := &Hold{facts: s.Facts}
-	for _, l := range append([]Membership{s.File, s.Logged}, s.Pending...) {
-		h.held = append(h.held, l.Servers...)
+	h := &Hold{facts: s.Facts, held: s.Held.Servers}
+	if len(h.held) == 0 {
+		for _, l := range append([]Membership{s.File, s.Logged}, s.Pending...) {
+			h.held = append(h.held, l.Servers...)
+		}
 	}
 	h.members.Servers = h.held
 	if !slices.ContainsFunc(h.held, func(o Server) bool { return o.ID != s.Self }) {
@@ -88,6 +92,18 @@ func (l Membership) sharesMachineWith(other Membership) bool {
 // IsSelfManaged reports whether ensemble.servers, and not the server.N lines, must name a member.
 func (h *Hold) IsSelfManaged() bool { return h.facts.SelfManaged }
 
+// Addresses returns the quorum addresses that a self-managed server stores for Start.Held, separated by spaces. h may be nil.
+func (h *Hold) Addresses() string {
+	if h == nil || !h.facts.SelfManaged {
+		return ""
+	}
+	var all []string
+	for _, s := range h.held {
+		all = append(all, s.FirstQuorumAddress())
+	}
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(all))), " ")
+}
+
 // Forbids reports whether the server must not dial host:port, or several of these separated by "|". h may be nil.
 func (h *Hold) Forbids(address string) bool {
 	first, _, _ := strings.Cut(address, "|")
@@ -100,10 +116,15 @@ func (h *Hold) ForbidsPeerIn(l Membership) bool {
 }
 
 // EndsWithCallFrom reports whether a caller that dials the given members counts this server among those in the log. The
-// original ensemble never calls a copy, and copies do not call each other. Self-managed ones do, so their discovery
-// requests say whether they are held.
+// original ensemble never calls a copy, and copies do not call each other. Self-managed ones do: see EndsWithDiscoveryBy.
 func (h *Hold) EndsWithCallFrom(listing Membership) bool {
 	return !h.facts.SelfManaged && listing.Lists(h.facts.Self) && h.members.sharesMachineWith(listing)
+}
+
+// EndsWithDiscoveryBy reports whether a member that sends a discovery request runs among the stored members, and so has been
+// told of this server's address. Another copy is held itself, or has replaced all of them. h may be nil.
+func (h *Hold) EndsWithDiscoveryBy(caller peermsg.NodeInfo) bool {
+	return h != nil && caller.HeldAddresses == "" && h.members.sharesMachineWith(AnnouncedBy(caller))
 }
 
 // Machine is what a server can find out without a packet to a member.
@@ -145,7 +166,8 @@ func (h *Hold) isDiscoveredOn(m Machine) bool {
 		return err == nil && m.HasIP(ip)
 	}
 	own, _ := h.facts.File.Server(h.facts.Self)
-	if len(m.Advertised.Servers) == 0 && slices.ContainsFunc(m.resolve(Membership{Servers: []Server{own}}).Servers, isLocal) {
+	isAtOwnAddress := len(m.Advertised.Servers) == 0 && slices.ContainsFunc(m.resolve(Membership{Servers: []Server{own}}).Servers, isLocal)
+	if isAtOwnAddress && h.Forbids(own.QuorumAddress()) {
 		return true
 	}
 	named := Membership{Servers: slices.Concat(m.Advertised.Servers, m.Seeds().Servers)}

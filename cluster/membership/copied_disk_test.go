@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"troupe/wire/peermsg"
 )
 
 // machineAt returns the machine with a host's address. Names with the same first letter are one machine, and those with u
@@ -133,5 +135,32 @@ func TestHold_OfASelfManagedServerEndsAmongItsMembers(t *testing.T) {
 	}
 	if hold.EndsWithCallFrom(stored) {
 		t.Error("the link of another copy ends the hold")
+	}
+}
+
+// Copies of a and b have found each other at 10.9.0.1 and 10.9.0.2, and restart. The third member is still production's.
+func TestHold_OfSelfManagedCopiesOutlastsTheirNewAddresses(t *testing.T) {
+	production := at(t, "1=10.0.0.1 2=10.0.0.2 3=10.0.0.3")
+	moved := at(t, "1=10.9.0.1 2=10.9.0.2 3=10.0.0.3")
+	hold := Start{Last: moved, Held: production, Facts: Facts{Self: 1, SelfManaged: true, File: moved}}.Hold()
+	m := Machine{
+		HasIP:  func(ip netip.Addr) bool { return ip.String() == "10.9.0.1" },
+		Seeds:  func() Membership { return at(t, "1=10.9.0.1 2=10.9.0.2") },
+		Lookup: func(host string) []netip.Addr { return []netip.Addr{netip.MustParseAddr(host)} },
+	}
+	if hold.EndsOn(m) || !hold.Forbids("10.0.0.3:2888") || hold.Forbids("10.9.0.2:2888") {
+		t.Errorf("got the hold on %q, which ends: %t; want a lasting one on production", hold.Addresses(), hold.EndsOn(m))
+	}
+	for name, c := range map[string]struct {
+		caller peermsg.NodeInfo
+		ends   bool
+	}{
+		"a member":                        {peermsg.NodeInfo{Membership: production.String()}, true},
+		"another copy":                    {peermsg.NodeInfo{Membership: moved.String(), HeldAddresses: hold.Addresses()}, false},
+		"a copy whose members have moved": {peermsg.NodeInfo{Membership: at(t, "1=10.9.0.1 2=10.9.0.2").String()}, false},
+	} {
+		if ends := hold.EndsWithDiscoveryBy(c.caller); ends != c.ends {
+			t.Errorf("%s: ends the hold: %t, want %t", name, ends, c.ends)
+		}
 	}
 }

@@ -9,6 +9,9 @@ type Start struct {
 	Last     Membership   // the members when the server last served
 	Pending  []Membership // the memberships before and after each logged change that may not be committed
 	LastFile Membership   // the file when the server last served without a Hold
+	// Held has the addresses of a self-managed server's Hold that had not ended when the server stopped. Copies that find each
+	// other commit their own addresses, so their membership no longer shows that they are copies.
+	Held Membership
 }
 
 // View returns the view with which the server starts.

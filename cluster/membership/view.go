@@ -24,7 +24,7 @@ const (
 type ConfigFile struct {
 	Server    wire.ServerID
 	ProcessID uint64     // identifies one start of the server, and so one version of its file
-	Lines     Membership // empty if the server announces only its voters, as release 0.7.0 does
+	Lines     Membership // empty for a self-managed peer, which has no server.N lines
 	Config    quorum.Config
 	// WasInEffect tells a file that a change has left behind from one that asks for a change.
 	WasInEffect bool

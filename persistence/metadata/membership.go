@@ -24,6 +24,9 @@ type Membership struct {
 	AbsentVoters string `json:"Absent,omitempty"`
 	// FileLines has the server.N lines with which a static member has last served: see membership.Start.LastFile.
 	FileLines string `json:"FileLines,omitempty"`
+	// HeldAddresses has the quorum addresses, separated by spaces, that a self-managed server does not dial, because its data
+	// may be a copy: see membership.Start.Held.
+	HeldAddresses string `json:"Held,omitempty"`
 	// FormerSize is the number of members of the ensemble that this server had left, or was leaving, when it was restored.
 	FormerSize int `json:"FormerSize,omitempty"`
 }

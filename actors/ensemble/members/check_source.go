@@ -26,11 +26,13 @@ func CheckSource(cfg *config.Config, data logreplay.VerifyResult) (r SourceRepor
 		r.Source = health.SourceAutopilot
 		names := resolver.New(resolver.Options{NameServer: cfg.Gather.DNS})
 		defer names.Close()
-		stored := cfg.List()
-		if holdAtStart(membership.Start{Last: stored, Facts: membership.Facts{Self: cfg.MyID, SelfManaged: true, File: stored}}, cfg, names) != nil {
+		stored, err := metadata.MembershipOf(cfg.DataDir, nil)
+		start := membership.Start{Last: cfg.List(), Held: serversAt(strings.Fields(stored.HeldAddresses)...),
+			Facts: membership.Facts{Self: cfg.MyID, SelfManaged: true, File: cfg.List()}}
+		if holdAtStart(start, cfg, names) != nil {
 			r.Warnings = []string{errSelfManagedDialHeld.Error()}
 		}
-		return r, nil
+		return r, err
 	}
 	f := membership.Facts{Self: cfg.MyID, File: cfg.List(), Logged: data.Membership, Version: data.MembershipVersion}
 	isKnown := len(data.NotVerified) == 0

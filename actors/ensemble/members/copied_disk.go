@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/resolver"
+	"troupe/cluster/bootstrap"
 	"troupe/cluster/membership"
 	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
@@ -78,13 +79,19 @@ func serversAt(addresses ...string) (l membership.Membership) {
 // watchHold runs while the hold lasts. It repeats the lookups, since DNS may have been down at the start.
 func (a *membersActor) watchHold(hold *membership.Hold) {
 	for ctxtime.Sleep(a.ctx, machineLookupTimeout) == nil {
-		haveAllMoved := a.o.Config.Gather.Enabled() && !hold.ForbidsPeerIn(a.active.Load().Membership) // a new member may get an old address
+		isHeld := func(s membership.Server) bool { return hold.Forbids(s.QuorumAddress()) }
+		haveAllMoved := hold.IsSelfManaged() && !slices.ContainsFunc(a.active.Load().Servers, isHeld) // a new member may get an old address
 		if !a.hold.isActive() || haveAllMoved || endsOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver()) {
 			a.hold.current.Store(nil)
 			a.send(&holdEnded{})
 			return
 		}
 	}
+}
+
+// storeHold records the hold for the next start. It must precede the first link, and later run within membersActor.write.
+func (e *Ensemble) storeHold() error {
+	return e.updateMemberState(func(p *bootstrap.MemberState) { p.HeldAddresses = e.hold.current.Load().Addresses() })
 }
 
 func (d *dialHold) isActive() bool { return d.current.Load() != nil }

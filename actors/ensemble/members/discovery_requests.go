@@ -53,7 +53,7 @@ func (d *discoveryEndpoint) nodeInfo() peermsg.NodeInfo {
 		ProcessID: d.o.ProcessID, IsMember: !state.withdrawn, ID: d.o.Config.MyID, ClusterID: d.identity.data.Log().ClusterID(),
 		Membership: d.view.active.Load().String(), InitialCluster: d.file.stored.InitialCluster, Leader: d.addresses.leaderAddress(),
 		DataImported: d.identity.hasOnlyImportedData(), Restore: d.identity.restored.point, Request: state.request,
-		IsHeld: d.view.hold.isActive(),
+		HeldAddresses: d.view.hold.current.Load().Addresses(),
 	}
 	d.addresses.addAddresses(&c)
 	return c
@@ -137,7 +137,7 @@ func (d *discoveryEndpoint) ips(ctx context.Context, addresses ...string) (all [
 func (d *discoveryEndpoint) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
 	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
 	if h.address != "" && d.view.active.Load().Lists(q.Info.ID) {
-		if !q.Info.IsHeld { // a member that runs among the stored ones has been told of this address
+		if d.view.hold.current.Load().EndsWithDiscoveryBy(q.Info) {
 			d.view.hold.current.Store(nil)
 		}
 		d.actors.send(&callerNoted{q.Info.ID, h})

@@ -91,11 +91,14 @@ func (l *lostWritesReports) checkKeptCopies() {
 
 // onCheckCopies sets the next timer only once the disk has answered, so that checks do not pile up.
 func (a *membersActor) onCheckCopies(c actor.Context) {
-	if len(a.ownCopies()) == 0 && !a.copyCheckFails.Load() {
+	if len(a.ownCopies()) == 0 && !a.copyCheckFails.Load() && a.o.State.MetadataError() == nil {
 		sendAfter(c, copyCheckInterval, &checkCopies{})
 		return
 	}
 	a.write(func() {
+		if a.o.State.DiskFault() != peermsg.DiskLost { // a write would create the lost directory again, on any disk
+			a.repeatFailedWrites()
+		}
 		a.checkKeptCopies()
 		time.AfterFunc(copyCheckInterval, func() { a.send(&checkCopies{}) })
 	})

@@ -43,6 +43,7 @@ type LostWritesAcknowledged struct {
 type lostWritesReports struct {
 	o      Options
 	actors *actorRefs
+	writer *metadataWriter
 
 	update sync.Mutex // never held during I/O
 	store  sync.Mutex
@@ -60,7 +61,7 @@ func (l *lostWritesReports) loadLostWrites() error {
 	l.checkKeptCopies()
 	l.mergeLostWrites(stored)
 	if !slices.Equal(stored, l.o.State.LostWrites()) { // a repair has discarded the file
-		l.storeLostWritesOrWarn()
+		l.persistLostWrites()
 	}
 	return nil
 }
@@ -73,7 +74,7 @@ func (l *lostWritesReports) ReportLostWrites(reports []peermsg.LostWrites) {
 			Key: fmt.Sprint("writes lost ", r.LossID)}.Emit(l.o.Events, l.o.Log).
 			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r, nil, "")))
 	}
-	l.actors.diskUsers.Go(l.storeLostWritesOrWarn)
+	l.actors.diskUsers.Go(l.persistLostWrites)
 }
 
 // mergeLostWrites updates the reports in memory, and the warning. It returns the new reports that are unacknowledged.
@@ -102,11 +103,8 @@ func (l *lostWritesReports) storeLostWrites() error {
 	return metadata.SetLostWrites(l.o.Config.DataDir, l.o.Persistence.Files, l.o.State.LostWrites())
 }
 
-func (l *lostWritesReports) storeLostWritesOrWarn() {
-	if err := l.storeLostWrites(); err != nil {
-		l.o.Log.Warn().Str("code", "lost_writes_not_stored").Err(err).
-			Msg("cannot save the reports of lost writes; after a restart, this server will know only those of the other members")
-	}
+func (l *lostWritesReports) persistLostWrites() {
+	l.writer.persist("lost_writes_not_stored", l.storeLostWrites)
 }
 
 func (a *membersActor) onAcknowledgeLostWrites(c actor.Context) {

@@ -88,40 +88,40 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 	active := a.active.Load()
 	parent := c.Parent()
 	if !cfg.Gather.Enabled() {
-		a.write(func() { a.storeStaticMember(active, a.hold.isActive()) })
+		a.writeMetadata("membership_not_stored", func() error { return a.storeStaticMember(active, a.hold.isActive()) })
 		return
 	}
 	applied := wire.Zxid(a.o.State.AppliedZxid.Load())
 	o := bootstrap.MembershipObservation{
 		Config: active.String(), InMembership: active.Lists(cfg.MyID), ServedFor: servedFor,
-		Leaving: a.state.request == peermsg.RequestLeave, AlwaysRejoin: cfg.Gather.Rejoin,
-		ConfigIsFinal: serves && membership.ReconfigIsComplete(active.Version, applied),
+		AlwaysRejoin: cfg.Gather.Rejoin, ConfigIsFinal: serves && membership.ReconfigIsComplete(active.Version, applied),
 	}
 	var warning health.Reason
 	if !o.InMembership {
 		warning = reason.NotAMember.New()
 	}
 	a.o.State.Warnings.Set(cfg.MyID, warning)
-	a.write(func() {
+	a.writeMetadata("membership_not_stored", func() error {
 		if a.active.Load() != active { // a later membership is about to be stored
-			return
+			return nil
 		}
+		o.Leaving = a.published.Load().request == peermsg.RequestLeave // a repeated write must not undo a later request
 		rejoin := false
-		if err := a.updateMemberState(func(p *bootstrap.MemberState) { rejoin = p.Observe(o) }); err != nil {
-			a.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("the new membership is active, but could not be stored in dataDir")
-		} else if rejoin {
+		err := a.updateMemberState(func(p *bootstrap.MemberState) { rejoin = p.Observe(o) })
+		if err == nil && rejoin {
 			a.root.Send(parent, &Removed{})
 		}
+		return err
 	})
 }
 
 // storeStaticMember persists the id and the membership of a member of a static ensemble.
-func (f *memberFile) storeStaticMember(active *membership.View, isHeld bool) {
+func (f *memberFile) storeStaticMember(active *membership.View, isHeld bool) error {
 	self := f.o.Config.MyID
 	if !active.IsComplete() { // the stored lines may be the only record of a voter's address
-		return
+		return nil
 	}
-	err := f.updateMemberState(func(p *bootstrap.MemberState) {
+	return f.updateMemberState(func(p *bootstrap.MemberState) {
 		p.DiskID = cmp.Or(p.DiskID, rand.Text())
 		p.ServerID = self
 		p.Config = active.AsStored().String()
@@ -131,10 +131,6 @@ func (f *memberFile) storeStaticMember(active *membership.View, isHeld bool) {
 		p.Leaving = false
 		p.HasLeft = false
 	})
-	if err != nil {
-		f.o.Log.Warn().Str("code", "membership_not_stored").Err(err).
-			Msg("cannot store the membership in dataDir; this matters only if you plan to convert the ensemble from server.N lines to ensemble.servers")
-	}
 }
 
 // storeInitialRule records the first voters of a self-managed server that serves, so that it does not start standalone.
@@ -144,9 +140,7 @@ func (a *membersActor) storeInitialRule() {
 		return
 	}
 	a.initialRuleStored = true
-	a.write(func() {
-		if err := metadata.SetQuorumRules(a.o.Config.DataDir, a.o.Persistence.Files, active.Quorum.Rules()); err != nil {
-			a.o.Log.Warn().Str("code", "quorum_rules_not_stored").Err(err).Msg("the quorum configuration (voters, groups and weights) could not be stored")
-		}
+	a.writeMetadata("quorum_rules_not_stored", func() error {
+		return metadata.SetQuorumRules(a.o.Config.DataDir, a.o.Persistence.Files, active.Quorum.Rules())
 	})
 }

@@ -84,8 +84,9 @@ func TestActiveView_ReconfigReplacesTheFile(t *testing.T) {
 func TestMemberFile_KeepsTheLastMembershipThatListedThisServer(t *testing.T) {
 	f := &loadServer(t, threeVoters).memberFile
 	listed := parseMembership(t, threeVoters)
-	f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: listed}, false)
-	f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: membership.Membership{Servers: listed.Servers[1:]}}, false)
+	require.NoError(t, f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: listed}, false))
+	others := membership.Membership{Servers: listed.Servers[1:]}
+	require.NoError(t, f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: others}, false))
 	require.NoError(t, f.loadMemberState())
 	if f.stored.ServerID != 1 || f.stored.Config != listed.String() {
 		t.Errorf("stored %+v, want server 1 of three", f.stored)

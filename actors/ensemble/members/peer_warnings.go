@@ -83,11 +83,8 @@ func (a *membersActor) onWarningCleared(m *warningCleared) {
 
 func (a *membersActor) storeAbsentVoters() {
 	text := quorum.JoinIDs(a.absentVoters, " ")
-	a.write(func() {
-		if err := a.updateMemberState(func(p *bootstrap.MemberState) { p.AbsentVoters = text }); err != nil {
-			a.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot save the list of voters that were unreachable at bootstrap; " +
-				"after a restart, this server will no longer warn that those voters may have other data")
-		}
+	a.writeMetadata("absent_voters_not_stored", func() error {
+		return a.updateMemberState(func(p *bootstrap.MemberState) { p.AbsentVoters = text })
 	})
 }
 

@@ -1,6 +1,8 @@
 package members
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -139,5 +141,24 @@ func TestAbsentVoters_AreStoredUntilEachConnects(t *testing.T) {
 		if got := storedBy(t, a).AbsentVoters; got != step.want {
 			t.Errorf("after server %d has connected: stored %q, want %q", step.connected, got, step.want)
 		}
+	}
+}
+
+func TestMetadataWriter_ReportsAFaultUntilARepeatedWriteSucceeds(t *testing.T) {
+	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
+	obstacle := filepath.Join(a.o.Config.StateDir(), metadata.MembershipFile.Name)
+	require.NoError(t, os.Mkdir(obstacle, 0o700))
+	a.onVotersAbsent(&votersAbsent{[]wire.ServerID{2}})
+	a.onVotersAbsent(&votersAbsent{[]wire.ServerID{3}})
+	a.diskUsers.Wait()
+	a.persistLostWrites()
+	if a.repeatFailedWrites(); a.o.State.MetadataError() == nil {
+		t.Error("no fault is reported while the file cannot be written")
+	}
+	require.NoError(t, os.Remove(obstacle))
+	a.repeatFailedWrites()
+	require.NoError(t, a.o.State.MetadataError())
+	if got := storedBy(t, a).AbsentVoters; got != "2 3" {
+		t.Errorf("stored the absent voters %q, want those of the last write", got)
 	}
 }

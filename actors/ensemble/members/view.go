@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -71,6 +72,7 @@ func (v *activeView) readStart(data *logreplay.Data, last metadata.Membership) (
 	if s.Last, s.LastFile, err = parseLastLines(last); err != nil { // the peers' files supply the addresses instead
 		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}
+	s.Held = serversAt(strings.Fields(last.HeldAddresses)...)
 	if s.Logged, s.Version, err = data.Membership(); err != nil {
 		return s, err
 	}

@@ -249,6 +249,7 @@ func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault,
 	}
 	stall := w.stall(c)
 	failed := w.probeError.Load()
+	unstored := w.State.MetadataError()
 	switch {
 	case c.Lost != nil:
 		return peermsg.DiskLost, reason.DiskLost.New(c.Lost.Error(), next)
@@ -258,6 +259,8 @@ func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault,
 		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: (*failed).Error()}.WithMessages(reason.FromError(*failed).Messages()...)
 	case c.Damage != nil:
 		return peermsg.DiskDamaged, reason.LatentCorruption.New(DescribeDamage(c.Damage), next)
+	case unstored != nil:
+		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: unstored.Error()}
 	}
 	return peermsg.DiskOK, health.Reason{}
 }
