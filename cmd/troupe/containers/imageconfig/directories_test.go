@@ -24,12 +24,14 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 		data, log        string
 		warning, refusal string
 	}{
-		"no volume":                  {data: "/data", log: "/datalog"},
-		"both volumes":               {volumes: volumes{named: "/data /datalog"}, data: "/data", log: "/datalog"},
-		"only /data":                 {volumes: volumes{named: "/data"}, data: "/data"},
-		"only /datalog":              {volumes: volumes{named: "/datalog"}, refusal: "the snapshot is in /data"},
-		"only /datalog, with data":   {volumes: volumes{apart, "/datalog"}, data: "/data", log: "/datalog", warning: "the snapshot is in /data"},
-		"a new log in no volume":     {variables: "ZOO_DATA_LOG_DIR=/datalog", volumes: volumes{named: "/data"}, refusal: "log is in /datalog"},
+		"no volume":                {data: "/data", log: "/datalog"},
+		"both volumes":             {volumes: volumes{named: "/data /datalog"}, data: "/data", log: "/datalog"},
+		"only /data":               {volumes: volumes{named: "/data"}, data: "/data"},
+		"only /datalog":            {volumes: volumes{named: "/datalog"}, refusal: "the snapshot is in /data"},
+		"only /datalog, with data": {volumes: volumes{apart, "/datalog"}, data: "/data", log: "/datalog", warning: "the snapshot is in /data"},
+		"a new log in no volume":   {variables: "ZOO_DATA_LOG_DIR=/datalog", volumes: volumes{named: "/data"}, refusal: "log is in /datalog"},
+		"an emptied server's log": {variables: "ZOO_DATA_LOG_DIR=/datalog", volumes: volumes{"/data/troupe", "/data"},
+			data: "/data", log: "/datalog", warning: "log is in /datalog"},
 		"/datalog is added later":    {volumes: volumes{inData, "/data /datalog"}, data: "/data"},
 		"an earlier release's log":   {volumes: volumes{apart, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},
 		"ZooKeeper's log":            {volumes: volumes{apache, "/data"}, data: "/data", log: "/datalog", warning: "log is in /datalog"},

@@ -27,7 +27,7 @@ func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 		"another member's data":         {files: "other/troupe/state", variables: members + " ZOO_MY_ID=2"},
 		"this member's data":            {files: "other/troupe/state", variables: members + " ZOO_MY_ID=1", refusal: "/other"},
 		"the server has data":           {files: "data/troupe/state other/troupe/state"},
-		"those are in no named volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", refusal: "is not in a named volume"},
+		"those are in no named volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", refusal: "do not mount their volume"},
 	} {
 		root := t.TempDir()
 		for file := range strings.FieldsSeq(c.files) {
