@@ -38,7 +38,8 @@ func (c *Client) WatchValue(ctx context.Context, znode string) iter.Seq2[Value, 
 	}
 }
 
-// WatchChildren is like WatchValue for the sorted names of a znode's children. A missing znode has none.
+// WatchChildren is like WatchValue for the sorted names of a znode's children. A missing znode has none. Each change lists
+// all children again, so use WatchChanges for very many.
 func (c *Client) WatchChildren(ctx context.Context, znode string) iter.Seq2[[]string, error] {
 	return watch(ctx, c, znode, 0, slices.Equal, func(conn *connection, _ []string) ([]string, error) {
 		names, err := watchChildren(ctx, conn, znode)

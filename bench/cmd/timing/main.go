@@ -52,6 +52,7 @@ var commands = []string{
 	"cli find /locks -name missing",
 	"cli setAcl -R /locks world:anyone:cdrwa",
 	"locks /locks",
+	"locks /semaphores",
 	"locks /queue",
 	"locks /t",
 	"lock /t/0 -- true",

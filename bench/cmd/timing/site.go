@@ -36,7 +36,8 @@ var trees = []tree{
 	{name: "million znodes", fanOut: []int{1000, 1000}, valueBytes: 100},
 }
 
-// site is a server with a tree. It also has 205 znodes of held locks in /locks, and a lock with 1,000 contenders in /queue.
+// site is a server with a tree. It also has 205 znodes of held locks in /locks, 102 of Curator's semaphores in /semaphores,
+// and a lock with 1,000 contenders in /queue.
 type site struct {
 	binary    string
 	dir       string
@@ -85,16 +86,17 @@ func startSite(ctx context.Context, t tree) (_ *site, err error) {
 }
 
 func (s *site) createLocks(ctx context.Context) error {
-	contender := func(lock string) wire.Request {
-		return &wire.Create{Path: lock + "/lock-", ACL: wire.OpenACL, Mode: wire.ModeEphemeralSequential}
+	contender := func(prefix string) wire.Request {
+		return &wire.Create{Path: prefix, ACL: wire.OpenACL, Mode: wire.ModeEphemeralSequential}
 	}
-	ops := []wire.Request{loadgen.CreateRequest("/locks", nil), loadgen.CreateRequest("/queue", nil)}
+	ops := []wire.Request{loadgen.CreateRequest("/locks", nil), loadgen.CreateRequest("/semaphores", nil), loadgen.CreateRequest("/queue", nil)}
 	for i := range 102 {
-		lock := fmt.Sprint("/locks/", i)
-		ops = append(ops, loadgen.CreateRequest(lock, nil), contender(lock))
+		lock, semaphore := fmt.Sprint("/locks/", i), fmt.Sprint("/semaphores/", i)
+		ops = append(ops, loadgen.CreateRequest(lock, nil), contender(lock+"/lock-"))
+		ops = append(ops, loadgen.CreateRequest(semaphore, nil), loadgen.CreateRequest(semaphore+"/leases", nil), contender(semaphore+"/leases/_c_0-lease-"))
 	}
 	for range 1000 {
-		ops = append(ops, contender("/queue"))
+		ops = append(ops, contender("/queue/lock-"))
 	}
 	_, err := s.holder.Multi(ctx, ops...)
 	return err

@@ -98,16 +98,17 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 		return nil, err
 	}
 	// The client drops a connection that has stopped answering, so the walk needs no deadline.
-	r := &lockReader{ctx: cmd.Context(), conn: conn, children: map[string]childList{}, znodes: map[string]contenderZnode{}}
+	read := func(batch []*treewalk.Entry[*foundLock]) error { return readLocks(cmd.Context(), conn, batch) }
 	rows, taken := []contenderRow{}, make(map[string]bool)
-	err = treewalk.Walk(&treewalk.Entry[struct{}]{Path: root}, lockBatchSize, r.readAhead, func(e *treewalk.Entry[struct{}]) error {
-		defer delete(r.children, e.Path)
-		defer delete(r.znodes, e.Path)
+	err = treewalk.Walk(&treewalk.Entry[*foundLock]{Path: root}, lockBatchSize, read, func(e *treewalk.Entry[*foundLock]) error {
 		if taken[e.Path] || taken[path.Dir(e.Path)] {
 			return nil
 		}
-		contenders, err := r.readLock(e.Path, taken)
-		rows = append(rows, contenders...)
+		for _, part := range e.Value.parts {
+			taken[part] = true
+		}
+		rows = append(rows, e.Value.rows...)
+		err := e.Value.err
 		if errors.Is(err, wire.NoAuth) && e.Path != root {
 			notef(cmd, "skipping %s: its ACL forbids reading it", e.Path)
 		} else if !errors.Is(err, wire.NoNode) {

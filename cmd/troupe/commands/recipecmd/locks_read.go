@@ -1,7 +1,6 @@
 package recipecmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,77 +14,102 @@ import (
 	"troupe/wire/treewalk"
 )
 
-// lockReader reads locks through a session. It reads many znodes at once, and keeps the replies until they are used.
+const lockBatchSize = 500
+
+// lockReader is a lockqueue.Tree of the replies so far. What it lacks counts as missing, and is noted for the next round
+// of requests. So many locks share their round trips, whatever their layout makes lockqueue ask for.
 type lockReader struct {
-	ctx      context.Context
-	conn     *client.Conn
-	children map[string]childList
-	znodes   map[string]contenderZnode
+	replies map[lockQuery]lockReply
+	wanted  []*treewalk.Entry[lockQuery]
 }
 
-type childList struct {
+type lockQuery struct {
+	path   string
+	isList bool // otherwise the data are read
+}
+
+type lockReply struct {
 	names []string
+	data  []byte
+	stat  wire.Stat
 	err   error
 }
 
-type contenderZnode struct {
-	data []byte
-	stat wire.Stat
-	err  error
+// foundLock is what a znode has, taken as a lock.
+type foundLock struct {
+	rows  []contenderRow
+	parts []string // the znodes that belong to the lock
+	err   error
 }
 
-// readAhead lists znodes, and reads the children that are named like contenders.
-func (r *lockReader) readAhead(batch []*treewalk.Entry[struct{}]) error {
-	var contenders []*treewalk.Entry[struct{}]
-	err := treewalk.Pipeline(r.ctx, r.conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request {
-		return []wire.Request{&wire.GetChildren{Path: e.Path}}
-	},
-		func(e *treewalk.Entry[struct{}], reply client.Reply) {
-			body, err := reply.Body()
-			list := childList{err: err}
-			if children, ok := body.(*wire.NamesReply); ok {
-				list.names = slices.Sorted(slices.Values(children.Names))
+// readLocks reads each znode of a batch as a lock, and adds its children to the walk.
+func readLocks(ctx context.Context, conn *client.Conn, batch []*treewalk.Entry[*foundLock]) error {
+	r := &lockReader{replies: map[lockQuery]lockReply{}}
+	for pending := slices.Clone(batch); len(pending) > 0; {
+		pending = slices.DeleteFunc(pending, func(e *treewalk.Entry[*foundLock]) (isComplete bool) {
+			before := len(r.wanted)
+			e.Value = new(foundLock)
+			e.Value.err = r.readLock(e.Path, e.Value)
+			return len(r.wanted) == before
+		})
+		if err := r.fetch(ctx, conn); err != nil {
+			return err
+		}
+	}
+	for _, e := range batch {
+		names, _ := r.Children(e.Path) // the entry has the error
+		for _, name := range names {
+			e.AddChild(name)
+		}
+	}
+	return nil
+}
+
+func (r *lockReader) fetch(ctx context.Context, conn *client.Conn) error {
+	for some := range slices.Chunk(r.wanted, lockBatchSize) {
+		err := treewalk.Pipeline(ctx, conn, some, func(e *treewalk.Entry[lockQuery]) []wire.Request {
+			if e.Value.isList {
+				return []wire.Request{&wire.GetChildren{Path: e.Path}}
 			}
-			r.children[e.Path] = list
-			for _, name := range list.names {
-				if child := e.AddChild(name); lockqueue.IsQueued(name) {
-					contenders = append(contenders, child)
-				}
+			return []wire.Request{&wire.GetData{Path: e.Path}}
+		}, func(e *treewalk.Entry[lockQuery], reply client.Reply) {
+			switch body, err := reply.Body(); body := body.(type) {
+			case *wire.NamesReply:
+				slices.Sort(body.Names)
+				r.replies[e.Value] = lockReply{names: body.Names}
+			case *wire.DataReply:
+				r.replies[e.Value] = lockReply{data: slices.Clone(body.Data), stat: body.Stat}
+			default:
+				r.replies[e.Value] = lockReply{err: fmt.Errorf("read %s: %w", e.Path, err)}
 			}
 		})
-	for some := range slices.Chunk(contenders, lockBatchSize) {
-		err = cmp.Or(err, treewalk.Pipeline(r.ctx, r.conn, some, func(e *treewalk.Entry[struct{}]) []wire.Request { return []wire.Request{&wire.GetData{Path: e.Path}} },
-			func(e *treewalk.Entry[struct{}], reply client.Reply) {
-				body, err := reply.Body()
-				znode := contenderZnode{err: err}
-				if data, ok := body.(*wire.DataReply); ok {
-					znode.data, znode.stat = slices.Clone(data.Data), data.Stat
-				}
-				r.znodes[e.Path] = znode
-			}))
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	r.wanted = nil
+	return nil
 }
 
-const lockBatchSize = 500
+func (r *lockReader) ask(q lockQuery) lockReply {
+	reply, known := r.replies[q]
+	if !known {
+		r.wanted = append(r.wanted, &treewalk.Entry[lockQuery]{Path: q.path, Value: q})
+		reply.err = wire.NoNode
+	}
+	return reply
+}
 
 // Stat implements lockqueue.Tree.
 func (r *lockReader) Stat(znode string) (wire.Stat, error) {
-	z, known := r.znodes[znode]
-	if !known {
-		z.data, z.stat, z.err = r.conn.Get(r.ctx, znode, false)
-		r.znodes[znode] = z
-	}
-	return z.stat, z.err
+	reply := r.ask(lockQuery{path: znode})
+	return reply.stat, reply.err
 }
 
 // Children implements lockqueue.Tree.
 func (r *lockReader) Children(znode string) ([]string, error) {
-	list, known := r.children[znode]
-	if !known {
-		list.names, _, list.err = r.conn.Children(r.ctx, znode, false)
-	}
-	return list.names, list.err
+	reply := r.ask(lockQuery{path: znode, isList: true})
+	return reply.names, reply.err
 }
 
 // withoutBystanders leaves out the contenders that have gone meanwhile, so that the next in line holds the lock, and the
@@ -110,35 +134,36 @@ func (r *lockReader) withoutBystanders(parent string, names []string) (kept []st
 	return kept, nil
 }
 
-// readLock returns a znode's contenders. It adds the znodes of the lock to taken.
-func (r *lockReader) readLock(znode string, taken map[string]bool) (rows []contenderRow, err error) {
+// readLock fills in a znode's contenders and parts.
+func (r *lockReader) readLock(znode string, found *foundLock) error {
 	all, err := r.Children(znode)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	names, err := r.withoutBystanders(znode, all)
 	if err != nil {
 		for _, name := range all { // the lock is reported once, and not with each contender
-			taken[path.Join(znode, name)] = lockqueue.IsQueued(name)
+			if lockqueue.IsQueued(name) {
+				found.parts = append(found.parts, path.Join(znode, name))
+			}
 		}
-		return nil, err
+		return err
 	}
 	lock, err := lockqueue.Read(r, znode, names)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, part := range slices.Concat(lock.Parts, lock.Holders, lock.Waiters) {
-		taken[part] = true
-	}
+	found.parts = slices.Concat(lock.Parts, lock.Holders, lock.Waiters)
 	for i, contender := range slices.Concat(lock.Holders, lock.Waiters) {
-		stat, err := r.Stat(contender)
-		if errors.Is(err, wire.NoNode) {
+		reply := r.ask(lockQuery{path: contender})
+		if errors.Is(reply.err, wire.NoNode) {
 			continue
 		}
-		if err != nil {
-			return nil, err
+		if reply.err != nil {
+			found.rows = nil
+			return reply.err
 		}
-		p := lockqueue.Identify(r.znodes[contender].data)
+		p, stat := lockqueue.Identify(reply.data), reply.stat
 		row := contenderRow{Lock: znode, Znode: contender, State: "waiting", Limit: lockqueue.Limit(path.Base(contender)), Token: int64(stat.Czxid),
 			Session: fmt.Sprintf("%#x", uint64(stat.EphemeralOwner)), Host: p.Host, PID: p.PID, Label: p.Label, Since: stat.Mtime}
 		if len(lock.Parts) > 0 {
@@ -147,7 +172,7 @@ func (r *lockReader) readLock(znode string, taken map[string]bool) (rows []conte
 		if i < len(lock.Holders) && !p.Ungranted {
 			row.State = "holding"
 		}
-		rows = append(rows, row)
+		found.rows = append(found.rows, row)
 	}
-	return rows, nil
+	return nil
 }
