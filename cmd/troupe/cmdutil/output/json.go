@@ -1,6 +1,8 @@
 package output
 
 import (
+	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -36,6 +38,9 @@ func PrintJSON(w io.Writer, v any) error {
 
 // PrintSuccess prints one JSON object that has "ok":true and the fields of a struct, which may be nil.
 func PrintSuccess(w io.Writer, fields any) error {
+	if chosen, ok := fields.(*any); ok { // the command has chosen its result while it ran
+		fields = *chosen
+	}
 	b, err := json.Marshal(fields)
 	if err != nil {
 		return fmt.Errorf("print result: %w", err)
@@ -44,7 +49,30 @@ func PrintSuccess(w io.Writer, fields any) error {
 	if !isObject || rest == "}" {
 		return PrintJSON(w, ResultOf(nil))
 	}
+	if long, ok := fields.(LongResult); ok {
+		return printLong(w, `{"ok":true,`+strings.TrimSuffix(rest, "}"), long)
+	}
 	return PrintJSON(w, json.RawMessage(`{"ok":true,`+rest))
+}
+
+// LongResult is a result with one more field, an array that may be too long to have in memory.
+type LongResult interface {
+	// JSONArray returns the field's name, and a function that passes each element to print.
+	JSONArray() (name string, each func(print func(any)) error)
+}
+
+// printLong prints the beginning of a JSON object, and the result's array as its last field.
+func printLong(w io.Writer, beginning string, result LongResult) (err error) {
+	out, separator := bufio.NewWriter(w), ""
+	name, each := result.JSONArray()
+	fmt.Fprintf(out, "%s,%q:[", EscapeJSONForTerminal(beginning), name)
+	unread := each(func(element any) {
+		b, failed := json.Marshal(element)
+		fmt.Fprint(out, separator, EscapeJSONForTerminal(string(b)))
+		separator, err = ",", cmp.Or(err, failed)
+	})
+	fmt.Fprintln(out, "]}")
+	return cmp.Or(err, unread, out.Flush())
 }
 
 // BindJSON adds the flag --json. Package commands prints the object of a command that fails.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -176,7 +175,7 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 		fmt.Fprintf(errs, "warning: %s. To prevent reuse, the versions and sequence numbers of restored znodes are raised by a margin of 1,000,000\n", gap)
 	}
 	r.plan.Progress = progress.New(errs)
-	plan, err := r.plan.NewPlan(ctx, conn, x.Nodes)
+	plan, err := r.plan.NewPlan(ctx, conn, subtree.NodesOf(x.Nodes))
 	if err != nil {
 		return err
 	}
@@ -271,12 +270,13 @@ func (r *subtreeRestore) finish(cmd *cobra.Command, plan *subtree.Plan, origin s
 
 // warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.
 func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
-	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
-		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") &&
-			strings.HasSuffix(c.Path, "/log_pointer")
-	}) {
-		fmt.Fprintln(errs,
-			"warning: this is metadata of ClickHouse's replicated tables. "+
-				"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
+	for c := range plan.Changes {
+		isWritten := c.Action == subtree.Create || c.Action == subtree.Overwrite
+		if isWritten && strings.Contains(c.Path, "/replicas/") && strings.HasSuffix(c.Path, "/log_pointer") {
+			fmt.Fprintln(errs,
+				"warning: this is metadata of ClickHouse's replicated tables. "+
+					"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
+			return
+		}
 	}
 }

@@ -48,7 +48,7 @@ func (r *subtreeRestore) runSaved(cmd *cobra.Command) error {
 // restoreSaved restores the znodes that a plan has brought along.
 func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, conn *subtree.Conn, saved *subtree.SavedPlan) error {
 	r.plan.Approved, r.plan.Progress = saved, progress.New(cmd.ErrOrStderr())
-	plan, err := r.plan.NewPlan(cmd.Context(), conn, saved.Nodes)
+	plan, err := r.plan.NewPlan(cmd.Context(), conn, subtree.NodesOf(saved.Nodes))
 	if err != nil {
 		return err
 	}

@@ -26,14 +26,25 @@ type Plan struct {
 
 // PlanResult is the output of restore --path and import with --json.
 type PlanResult struct {
-	Zxid         adminapi.Zxid    `json:"zxid"`
-	Changes      []subtree.Change `json:"changes"`
-	Unchanged    int              `json:"unchanged"`
-	ApplyFlags   string           `json:"apply_flags,omitempty"` // they limit a later command to this plan
-	ApplyCommand string           `json:"apply_command,omitempty"`
-	Applied      bool             `json:"applied"`
-	Created      int              `json:"created"`
-	Overwritten  int              `json:"overwritten"`
+	Zxid         adminapi.Zxid `json:"zxid"`
+	Unchanged    int           `json:"unchanged"`
+	ApplyFlags   string        `json:"apply_flags,omitempty"` // they limit a later command to this plan
+	ApplyCommand string        `json:"apply_command,omitempty"`
+	Applied      bool          `json:"applied"`
+	Created      int           `json:"created"`
+	Overwritten  int           `json:"overwritten"`
+
+	plan *subtree.Plan
+}
+
+// JSONArray implements output.LongResult.
+func (r *PlanResult) JSONArray() (name string, each func(print func(any)) error) {
+	return "changes", func(print func(any)) error {
+		for c := range r.plan.Changes {
+			print(c)
+		}
+		return r.plan.Err()
+	}
 }
 
 var planIDPattern = regexp.MustCompile(`^[0-9a-f]{16}$`)
@@ -77,26 +88,20 @@ func (f *Plan) LoadRecord(clusterID string) {
 
 // NewPlan compares the nodes with the server's znodes. If the plan that --plan-id names has no record on this machine, its
 // id must prove that the new plan is the same.
-func (f *Plan) NewPlan(ctx context.Context, conn *subtree.Conn, nodes []subtree.Node) (*subtree.Plan, error) {
+func (f *Plan) NewPlan(ctx context.Context, conn *subtree.Conn, nodes subtree.Nodes) (*subtree.Plan, error) {
 	plan, err := subtree.NewPlan(ctx, conn, nodes, f.Options)
 	if err == nil {
-		f.Result = PlanResult{Zxid: adminapi.Zxid(plan.Zxid), Changes: append([]subtree.Change{}, plan.Changes...), Unchanged: plan.UnchangedCount}
+		f.Result = PlanResult{Zxid: adminapi.Zxid(plan.Zxid), Unchanged: plan.UnchangedCount, plan: plan}
 	}
 	if err != nil || f.Id == "" || f.Approved != nil {
 		return plan, err
 	}
-	skipped := plan.Count(subtree.Skip)
-	for _, n := range nodes {
-		if n.Kind == wire.Ephemeral {
-			skipped--
-		}
-	}
-	isDone := plan.Empty() && skipped == 0
-	if !isDone && subtree.PlanID(plan.Decisions()) != f.Id {
+	isDone := plan.Empty() && plan.Count(subtree.Skip) == plan.EphemeralCount
+	if !isDone && plan.Save(subtree.Origin{}).ID() != f.Id {
 		return nil, output.Errorf(output.PreconditionFailed, "the znodes have changed since the plan %s, and this user has no record of that plan on this "+
 			"machine. Nothing was written. Print a new plan, without --unchanged-since, --plan-id and --apply", f.Id)
 	}
-	return plan, nil
+	return plan, plan.Err()
 }
 
 // Record keeps a printed plan for the command that applies it, and returns the flags that name it. A plan that is
@@ -106,7 +111,7 @@ func (f *Plan) Record(plan *subtree.SavedPlan, errs io.Writer) (flags string) {
 	if f.Id != "" && f.Approved != nil {
 		return fmt.Sprintf("--unchanged-since %v --plan-id %s", f.SinceZxid, f.Id)
 	}
-	id := subtree.PlanID(plan.Decisions)
+	id := plan.ID()
 	if err := storePlanRecord(planKey{f.ClusterID, plan.Zxid, id}, plan); err != nil {
 		fmt.Fprintf(errs, "warning: cannot record the plan: %v. It can be applied only while none of the znodes changes\n", err)
 	}

@@ -1,11 +1,8 @@
 package sharedflags
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,11 +40,7 @@ func storePlanRecord(key planKey, plan *subtree.SavedPlan) error {
 
 // WritePlan writes a file that only its owner can read, since it may have the data of znodes.
 func WritePlan(path string, plan *subtree.SavedPlan) error {
-	content, err := plan.Encode()
-	if err != nil {
-		return err
-	}
-	return durable.Replace(path, 0o600, durable.Content(content))
+	return durable.Replace(path, 0o600, func(f *os.File) error { return plan.Write(f) })
 }
 
 // loadPlanRecord returns the record of a plan, or nil if there is none that matches the id.
@@ -57,7 +50,7 @@ func loadPlanRecord(key planKey) *subtree.SavedPlan {
 		return nil
 	}
 	plan, err := ReadPlan(path)
-	if err != nil || plan.Zxid != key.zxid || subtree.PlanID(plan.Decisions) != key.id {
+	if err != nil || plan.Zxid != key.zxid || plan.ID() != key.id {
 		return nil
 	}
 	return plan
@@ -69,11 +62,7 @@ func ReadPlan(path string) (*subtree.SavedPlan, error) {
 		return nil, err
 	}
 	defer f.Close()
-	content, err := ReadLimited(f)
-	if err != nil {
-		return nil, err
-	}
-	return subtree.ParseSavedPlan(content)
+	return subtree.ParseSavedPlan(f)
 }
 
 func removePlanRecord(key planKey) {
@@ -94,26 +83,4 @@ func removeOldPlanRecords() {
 			_ = os.Remove(path) // the next plan tries again
 		}
 	}
-}
-
-// ReadLimited reads an export file. It refuses an oversized file, or a binary stream such as /dev/zero, before reading it.
-func ReadLimited(in io.Reader) ([]byte, error) {
-	tooLarge := errors.New("the file exceeds 1 GiB: export and import smaller subtrees")
-	if f, ok := in.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && info.Size() > subtree.MaxFileBytes {
-			return nil, tooLarge
-		}
-	}
-	head, err := io.ReadAll(io.LimitReader(in, 1<<20))
-	if err != nil {
-		return nil, err
-	}
-	if bytes.Contains(head, []byte{0, 0, 0, 0}) {
-		return nil, errors.New("the file is not text: it has NUL bytes")
-	}
-	content, err := io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(head), in), subtree.MaxFileBytes+1))
-	if len(content) > subtree.MaxFileBytes {
-		return nil, tooLarge
-	}
-	return content, err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -51,7 +50,7 @@ func newImport() *cobra.Command {
 				return err
 			}
 			if flags.As != "" {
-				moveNodes(nodes, flags.As)
+				nodes = nodes.MovedTo(flags.As)
 			}
 			if err := t.Open(cmd); err != nil {
 				return err
@@ -70,8 +69,7 @@ func newImport() *cobra.Command {
 				return err
 			}
 			plan.Print(out)
-			if !plan.PreservesVersions && !plan.Empty() &&
-				slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
+			if !plan.PreservesVersions && !plan.Empty() && plan.HasCounters {
 				fmt.Fprintln(errs,
 					"warning: this server cannot set sequence counters or versions, so sequential names may repeat. "+
 						"Setting them needs Troupe")
@@ -103,35 +101,23 @@ func newImport() *cobra.Command {
 	return output.WithJSON(cmd, &flags.Result)
 }
 
-func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []subtree.Node, err error) {
+func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes subtree.Nodes, err error) {
 	in := stdin
 	if file == "-" {
 		file = "standard input"
 	} else {
 		f, err := os.Open(file)
 		if err != nil {
-			return nil, err
+			return nodes, err
 		}
 		defer f.Close()
 		in = f
 	}
-	content, err := sharedflags.ReadLimited(in)
-	if err != nil {
-		return nil, fmt.Errorf("cannot import %s: %w", file, err)
-	}
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
-	nodes, err = subtree.ParseExport(content)
+	nodes, err = subtree.ParseExport(in)
 	if err != nil {
-		return nil, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
+		return nodes, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil
-}
-
-// moveNodes rewrites the paths of the nodes, replacing their deepest common ancestor with the given path.
-func moveNodes(nodes []subtree.Node, to string) {
-	top := subtree.CommonRoot(nodes)
-	for i := range nodes {
-		nodes[i].Path = subtree.Rebase(nodes[i].Path, top, to)
-	}
 }

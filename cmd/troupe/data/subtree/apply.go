@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 
 	"troupe/wire"
@@ -31,29 +33,27 @@ type applier struct {
 	result           Result
 	hasWritten       bool
 	deletedParents   map[string]bool // paths below which nothing can be created, because a client has deleted them
-	overwritten      map[string]bool
-	withTemporaryACL []*Node // znodes created with a temporary ACL that lets the operator create their children
+	conflicts        map[string]bool
+	withTemporaryACL stepTable // znodes created with a temporary ACL that lets the operator create their children
 }
 
 // Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
 func (p *Plan) Apply(ctx context.Context) (Result, error) {
-	a := &applier{Plan: p, deletedParents: make(map[string]bool), overwritten: make(map[string]bool), result: Result{Conflicts: []string{}}}
+	a := &applier{Plan: p, deletedParents: make(map[string]bool), conflicts: make(map[string]bool), withTemporaryACL: stepTable{spool: p.spool}}
 	err := a.run(ctx)
-	a.result.Overwritten = len(a.overwritten)
-	slices.SortFunc(a.result.Conflicts, ComparePaths)
-	a.result.Conflicts = slices.Compact(a.result.Conflicts)
+	a.result.Conflicts = slices.SortedFunc(maps.Keys(a.conflicts), ComparePaths)
 	return a.result, err
 }
 
 func (a *applier) run(ctx context.Context) (err error) {
-	if slices.ContainsFunc(a.writes, (*planStep).staged) {
+	if a.needsStaging {
 		a.operator, err = a.conn.ownACLID(ctx)
 		if err != nil {
 			return err
 		}
 	}
 	defer a.opts.Progress.Stop()
-	if err := a.write(ctx, "Writing", a.writes); err != nil {
+	if err := a.write(ctx, "Writing", &a.writes); err != nil {
 		return err
 	}
 	acls, err := a.aclSteps(ctx)
@@ -65,19 +65,16 @@ func (a *applier) run(ctx context.Context) (err error) {
 
 // aclSteps returns the ACL changes. Those of znodes that this run has written get their conditions from a new reading,
 // provided that it shows what the run has written.
-func (a *applier) aclSteps(ctx context.Context) (acls []*planStep, err error) {
-	var written []*planStep
-	for _, s := range a.finalACLChanges {
+func (a *applier) aclSteps(ctx context.Context) (*stepTable, error) {
+	acls, written := &stepTable{spool: a.spool}, &a.withTemporaryACL
+	for s := range a.finalACLChanges.all {
 		if !s.followsSetData {
-			acls = append(acls, s)
-		} else if a.overwritten[s.Path] { // otherwise the znode is a conflict already
-			written = append(written, s)
+			acls.add(s)
+		} else if !a.conflicts[s.Path] {
+			written.add(s)
 		}
 	}
-	for _, n := range a.withTemporaryACL {
-		written = append(written, &planStep{Node: n, kind: finishACL})
-	}
-	for steps := range slices.Chunk(written, readBatch) {
+	for steps := range batches(written.all) {
 		states, err := a.readStates(ctx, steps)
 		if err != nil {
 			return nil, err
@@ -90,9 +87,9 @@ func (a *applier) aclSteps(ctx context.Context) (acls []*planStep, err error) {
 			}
 			if untouched {
 				s.plannedStat = live.stat
-				acls = append(acls, s)
+				acls.add(s)
 			} else if s.kind == setACL || !sameACL(live.acl, s.ACL) {
-				a.result.Conflicts = append(a.result.Conflicts, s.Path)
+				a.conflicts[s.Path] = true
 			}
 		}
 	}
@@ -107,17 +104,39 @@ func (a *applier) readStates(ctx context.Context, steps []*planStep) ([]state, e
 	return a.conn.readZnodes(ctx, paths)
 }
 
-func (a *applier) write(ctx context.Context, stage string, steps []*planStep) error {
-	a.opts.Progress.Start(stage, int64(len(steps)), "znodes")
-	for len(steps) > 0 {
-		n := a.batchLength(steps)
-		if err := a.commit(ctx, slices.Clone(steps[:n])); err != nil {
+func (a *applier) write(ctx context.Context, stage string, steps *stepTable) error {
+	a.opts.Progress.Start(stage, int64(steps.count), "znodes")
+	for batch := range a.multis(steps) {
+		if err := a.commit(ctx, batch); err != nil {
 			return err
 		}
-		steps = steps[n:]
-		a.opts.Progress.Add(n)
+		a.opts.Progress.Add(len(batch))
 	}
-	return nil
+	return a.spool.err
+}
+
+// multis groups steps into the batches that are sent as one request.
+func (a *applier) multis(steps *stepTable) iter.Seq[[]*planStep] {
+	return func(yield func([]*planStep) bool) {
+		var window []*planStep
+		read := 0
+		for more := range batches(steps.all) {
+			for _, s := range more {
+				s.oversized = a.isOversized(s)
+			}
+			window, read = append(window, more...), read+len(more)
+			for len(window) > 0 {
+				n := a.batchLength(window)
+				if n == len(window) && read < steps.count { // the next step may belong to this batch
+					break
+				}
+				if !yield(window[:n:n]) {
+					return
+				}
+				window = window[n:]
+			}
+		}
+	}
 }
 
 // batchLength returns how many of the next steps go into one multi.
@@ -263,7 +282,7 @@ func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep
 	for s, data := range after {
 		_, err := a.conn.conn.Do(ctx, data)
 		if isConflict(err) { // the multi is committed, so the batch must not be sent again
-			a.result.Conflicts = append(a.result.Conflicts, s.Path)
+			a.conflicts[s.Path] = true
 		} else if err != nil {
 			return s, err
 		}
@@ -293,9 +312,9 @@ func (a *applier) recheck(ctx context.Context, batch []*planStep, failed *planSt
 			rest = append(rest, s)
 		default:
 			if !s.createdAlready(live) {
-				a.result.Conflicts = append(a.result.Conflicts, s.Path)
+				a.conflicts[s.Path] = true
 			} else if isStaging(live.acl, s.ACL) {
-				a.withTemporaryACL = append(a.withTemporaryACL, s.Node)
+				a.withTemporaryACL.add(&planStep{Node: s.Node, kind: finishACL})
 			}
 			if live.code == wire.NoNode {
 				a.deletedParents[s.Path] = true
@@ -312,7 +331,7 @@ func (a *applier) recheck(ctx context.Context, batch []*planStep, failed *planSt
 func (a *applier) withoutOrphans(batch []*planStep) (rest []*planStep) {
 	for _, s := range batch {
 		if s.kind == createNode && a.deletedParents[parentOf(s.Path)] {
-			a.deletedParents[s.Path], a.result.Conflicts = true, append(a.result.Conflicts, s.Path)
+			a.deletedParents[s.Path], a.conflicts[s.Path] = true, true
 		} else {
 			rest = append(rest, s)
 		}
@@ -325,9 +344,11 @@ func (a *applier) done(s *planStep) {
 	case createNode:
 		a.result.Created++
 		if s.staged() {
-			a.withTemporaryACL = append(a.withTemporaryACL, s.Node)
+			a.withTemporaryACL.add(&planStep{Node: s.Node, kind: finishACL})
 		}
 	case setData, setACL:
-		a.overwritten[s.Path] = true
+		if !s.followsSetData {
+			a.result.Overwritten++
+		}
 	}
 }

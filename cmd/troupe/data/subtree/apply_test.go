@@ -45,9 +45,13 @@ func walk(t *testing.T, c *Conn, root string) (all []Node) {
 	return all
 }
 
+func newPlan(ctx context.Context, c *Conn, nodes []Node, o Options) (*Plan, error) {
+	return NewPlan(ctx, c, NodesOf(slices.Clone(nodes)), o)
+}
+
 func apply(t *testing.T, c *Conn, nodes []Node, o Options) Result {
 	t.Helper()
-	return must(must(NewPlan(t.Context(), c, slices.Clone(nodes), o)).Apply(t.Context()))
+	return must(must(newPlan(t.Context(), c, nodes, o)).Apply(t.Context()))
 }
 
 func open(path, data string) Node { return Node{Path: path, Data: []byte(data), ACL: wire.OpenACL} }
@@ -82,8 +86,8 @@ func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
 		if got, want := withoutAversions(walk(t, super, "/app")), withoutAversions(sample()); !reflect.DeepEqual(got, want) {
 			t.Errorf("as %v: got %d znodes from %+v, want %d from %+v", auth, len(got), got[:3], len(want), want[:3])
 		}
-		if p := must(NewPlan(t.Context(), super, sample(), Options{Overwrite: true})); !p.Empty() || p.UnchangedCount != len(sample()) {
-			t.Errorf("second plan = %v, want an empty one", p.Changes)
+		if p := must(newPlan(t.Context(), super, sample(), Options{Overwrite: true})); !p.Empty() || p.UnchangedCount != len(sample()) {
+			t.Errorf("second plan = %v, want an empty one", actions(p))
 		}
 		if err := connect(t, o).Walk(t.Context(), "/", nil, func(Node, wire.Stat) error { return nil }); !errors.Is(err, wire.NoAuth) {
 			t.Errorf("walk without permission: got %v, want NoAuth", err)
@@ -96,7 +100,7 @@ func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
 		ctx, c := t.Context(), connect(t, server(t))
 		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"),
 			open("/a/plain", "old")}, Options{})
-		p := must(NewPlan(ctx, c, []Node{open("/a/set", "wanted"), open("/a/recreated", "wanted"), {Path: "/a/acl", Data: []byte("wanted"), ACL: wire.ReadACL},
+		p := must(newPlan(ctx, c, []Node{open("/a/set", "wanted"), open("/a/recreated", "wanted"), {Path: "/a/acl", Data: []byte("wanted"), ACL: wire.ReadACL},
 			open("/a/deleted/x/y", "wanted"), open("/a/plain", "wanted"), open("/a/created", "wanted"), open("/a/created/x", "wanted")},
 			Options{Overwrite: true}))
 		p.PreservesVersions = canRaise // without it, only ZooKeeper's operations are sent
@@ -152,7 +156,7 @@ func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
 				}
 			}
 		}), "digest:operator:secret")
-		p := must(NewPlan(ctx, c, sample(), Options{ExactSequenceCounters: true}))
+		p := must(newPlan(ctx, c, sample(), Options{ExactSequenceCounters: true}))
 		armed.Store(true)
 		got, err := p.Apply(ctx)
 		if (err != nil) != abort || len(got.Conflicts) > 0 || !abort && got.Created != len(sample()) {
@@ -171,13 +175,13 @@ func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
 func TestApply_FinishesZnodesThatAnInterruptedRunCreatesLate(t *testing.T) {
 	ctx, o := t.Context(), server(t)
 	plan := func() *Plan {
-		return must(NewPlan(ctx, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true}))
+		return must(newPlan(ctx, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true}))
 	}
 	interrupted, rerun := &applier{Plan: plan(), operator: wire.ID{Scheme: "auth"}}, plan()
-	late := interrupted.writes[:interrupted.batchLength(interrupted.writes)]
+	late := slices.Collect(interrupted.multis(&interrupted.writes))[0]
 	must(interrupted.send(ctx, late))
 
-	want := Result{Created: len(sample()) - len(late), Conflicts: []string{}}
+	want := Result{Created: len(sample()) - len(late)}
 	if got := must(rerun.Apply(ctx)); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %d created and %d conflicts, want %+v", got.Created, len(got.Conflicts), want)
 	}
@@ -188,20 +192,18 @@ func TestApply_FinishesZnodesThatAnInterruptedRunCreatesLate(t *testing.T) {
 
 func TestBatch_CreatesContainerZnodeAndFirstChildInOneMulti(t *testing.T) {
 	c := connect(t, server(t))
-	a := &applier{Plan: must(NewPlan(t.Context(), c, sample(), Options{}))}
-	for steps := a.writes; len(steps) > 0; {
-		n := a.batchLength(steps)
-		if last := steps[n-1]; last.Kind == wire.Container {
+	a := &applier{Plan: must(newPlan(t.Context(), c, sample(), Options{}))}
+	for steps := range a.multis(&a.writes) {
+		if last := steps[len(steps)-1]; last.Kind == wire.Container {
 			t.Errorf("a batch ends with the container %s", last.Path)
 		}
-		steps = steps[n:]
 	}
 }
 
 func TestNewPlan_RefusesReservedPaths(t *testing.T) {
 	c := connect(t, server(t))
 	for _, path := range []string{"/zookeeper", "/zookeeper/quota/a", "/keeper/api_version", "/a//b"} {
-		if _, err := NewPlan(t.Context(), c, []Node{open(path, "")}, Options{}); err == nil {
+		if _, err := newPlan(t.Context(), c, []Node{open(path, "")}, Options{}); err == nil {
 			t.Errorf("%s: got a plan, want an error", path)
 		}
 	}
@@ -219,7 +221,7 @@ func TestApply_WritesTheLargestDataThatAServerAccepts(t *testing.T) {
 			n.Version = version
 			return []Node{{Path: "/box", ACL: wire.OpenACL, Kind: wire.Container, NextSequence: 5}, n, open("/box/small", "x")}
 		}
-		if _, err := NewPlan(t.Context(), c, largest("a", 0, 1), Options{}); err == nil || !strings.Contains(err.Error(), "jute.maxbuffer") {
+		if _, err := newPlan(t.Context(), c, largest("a", 0, 1), Options{}); err == nil || !strings.Contains(err.Error(), "jute.maxbuffer") {
 			t.Errorf("chroot %q: plan with one byte too many: got %v, want a refusal", chroot, err)
 		}
 		for _, want := range [][]Node{largest("a", 3, 0), largest("b", 9, 0)} {
@@ -239,8 +241,8 @@ func TestApply_RerunWithUnchangedSinceFillsOnlyItsOwnEmptyZnode(t *testing.T) {
 		nodes = append(nodes, Node{Path: path, Data: make([]byte, defaultMaxRequest-100), ACL: wire.OpenACL, Version: 1, Aversion: 1})
 	}
 	apply(t, c, []Node{open("/earlier", "")}, Options{}) // makes the plan's zxid nonzero
-	interrupted := &applier{Plan: must(NewPlan(ctx, c, nodes, Options{}))}
-	for _, s := range interrupted.writes[:2] {
+	interrupted := &applier{Plan: must(newPlan(ctx, c, nodes, Options{}))}
+	for _, s := range slices.Concat(slices.Collect(interrupted.multis(&interrupted.writes))...)[:2] {
 		create, _ := interrupted.requests(s)
 		must(c.conn.Multi(ctx, create...))
 	}

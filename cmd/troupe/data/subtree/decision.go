@@ -3,7 +3,7 @@ package subtree
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
+	"iter"
 
 	"troupe/wire"
 )
@@ -26,41 +26,50 @@ type Decision struct {
 	Aversion int32     `json:"aversion,omitempty"`
 }
 
-// Decisions returns the plan's decisions, depth first. There is none for a znode that is identical, or differs and is kept.
-func (p *Plan) Decisions() []Decision {
-	all, index := []Decision{}, make(map[string]int)
-	at := func(path string) *Decision {
-		if _, exists := index[path]; !exists {
-			index[path] = len(all)
-			all = append(all, Decision{Path: exactString(path)})
-		}
-		return &all[index[path]]
-	}
-	for _, c := range p.Changes {
+// decisions returns the plan's decisions, depth first. There is none for a znode that is identical, or differs and is kept.
+func (p *Plan) decisions() iter.Seq[*Decision] {
+	parts := &table[Decision, *Decision]{spool: p.spool}
+	for c := range p.Changes {
 		if c.Action == Skip || c.Action == Conflict {
-			at(c.Path).Skip = true
+			parts.add(&Decision{Path: exactString(c.Path), Skip: true})
 		}
 	}
-	for _, s := range slices.Concat(p.writes, p.finalACLChanges) {
-		d := at(s.Path)
-		switch s.kind {
-		case createNode:
-			d.Create = true
-		case setData:
-			d.SetData = true
-		case setACL:
-			d.SetACL = true
-		case finishACL:
-			d.FinishACL = true
-		case raiseSequence:
-			d.RaiseSequence = true
-			continue
+	for _, steps := range []*stepTable{&p.writes, &p.finalACLChanges} {
+		for s := range steps.all {
+			d := Decision{Path: exactString(s.Path), Create: s.kind == createNode, SetData: s.kind == setData, SetACL: s.kind == setACL,
+				FinishACL: s.kind == finishACL, RaiseSequence: s.kind == raiseSequence}
+			if !d.RaiseSequence {
+				d.Content = contentChecksum(s.Node)
+				d.Czxid, d.Mzxid, d.Aversion = s.plannedStat.Czxid, s.plannedStat.Mzxid, s.plannedStat.Aversion
+			}
+			parts.add(&d)
 		}
-		d.Content = contentChecksum(s.Node)
-		d.Czxid, d.Mzxid, d.Aversion = s.plannedStat.Czxid, s.plannedStat.Mzxid, s.plannedStat.Aversion
 	}
-	slices.SortFunc(all, func(a, b Decision) int { return ComparePaths(string(a.Path), string(b.Path)) })
-	return all
+	return func(yield func(*Decision) bool) {
+		c := newCursor(parts.all)
+		defer c.stop()
+		for d := c.take(""); d != nil; d = c.take("") {
+			for part := c.take(d.key()); part != nil; part = c.take(d.key()) {
+				d.merge(part)
+			}
+			if !yield(d) {
+				return
+			}
+		}
+	}
+}
+
+// merge adds another write of the same znode.
+func (d *Decision) merge(o *Decision) {
+	d.Skip = d.Skip || o.Skip
+	d.Create = d.Create || o.Create
+	d.SetData = d.SetData || o.SetData
+	d.SetACL = d.SetACL || o.SetACL
+	d.FinishACL = d.FinishACL || o.FinishACL
+	d.RaiseSequence = d.RaiseSequence || o.RaiseSequence
+	if o.Content != "" {
+		d.Content, d.Czxid, d.Mzxid, d.Aversion = o.Content, o.Czxid, o.Mzxid, o.Aversion
+	}
 }
 
 // contentChecksum leaves out a node's counters, which grow with every write to the original znode.
@@ -93,10 +102,10 @@ func (d *Decision) allowsOverwrite(n *Node, live *state, dataDiffer, aclDiffers 
 	return d.SetData || live.stat.Mzxid == d.Mzxid
 }
 
-// PlanID returns a checksum of the writes among the decisions, and of their conditions.
-func PlanID(decisions []Decision) string {
+// ID returns a checksum of the plan's writes, and of their conditions.
+func (s *SavedPlan) ID() string {
 	h := sha256.New()
-	for _, d := range decisions {
+	for d := range s.decisions {
 		if d.writes() {
 			fmt.Fprintf(h, "%q %t %t %t %t %t %s %d %d %d\n",
 				d.Path, d.Create, d.SetData, d.SetACL, d.FinishACL, d.RaiseSequence, d.Content, d.Czxid, d.Mzxid, d.Aversion)

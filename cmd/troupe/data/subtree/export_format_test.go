@@ -27,6 +27,17 @@ func export(t testing.TB, nodes ...Node) []byte {
 	return out.Bytes()
 }
 
+func parse(content []byte) (all []Node, err error) {
+	nodes, err := ParseExport(bytes.NewReader(content))
+	if err != nil {
+		return nil, err
+	}
+	for n := range nodes.all {
+		all = append(all, *n)
+	}
+	return all, nil
+}
+
 // FuzzText_RoundTrips checks that an export is read back unchanged, also after an editor on Windows has saved it.
 func FuzzText_RoundTrips(f *testing.F) {
 	for _, data := range []string{"", "null", "~", "007", "yes", "a: b", "a #b", `{"a":'b'}`, "a\nb", "a\n\nb\n", "a\n\n", "\n", " a\nb", "a \nb", "a\r\nb",
@@ -45,7 +56,7 @@ func FuzzText_RoundTrips(f *testing.F) {
 			edited.WriteString(strings.TrimRight(line, " \t\n") + "\r\n")
 		}
 		for _, content := range [][]byte{text, []byte(edited.String())} {
-			got, err := ParseExport(content)
+			got, err := parse(content)
 			for i := range got {
 				got[i].Line = 0
 			}
@@ -58,7 +69,7 @@ func FuzzText_RoundTrips(f *testing.F) {
 
 func TestExportFormat_SampleRoundTrips(t *testing.T) {
 	want := must(os.ReadFile("testdata/sample.yaml"))
-	if got := export(t, must(ParseExport(want))...); !bytes.Equal(got, want) {
+	if got := export(t, must(parse(want))...); !bytes.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -73,7 +84,7 @@ func TestExport_SequentialNamesDoNotRepeatWhenImportSkipsAChild(t *testing.T) {
 	if err := errors.Join(c.Walk(ctx, "/queue", nil, func(n Node, s wire.Stat) error { return w.Write(n, s.NumChildren) }), w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	nodes := must(ParseExport(bytes.ReplaceAll(out.Bytes(), []byte("/queue"), []byte("/copy"))))
+	nodes := must(parse(bytes.ReplaceAll(out.Bytes(), []byte("/queue"), []byte("/copy"))))
 	apply(t, c, nodes, Options{ExactSequenceCounters: true})
 	if got := walk(t, c, "/copy")[0].NextSequence; got != 2 {
 		t.Errorf("next sequence number = %d, want 2, after importing\n%s", got, &out)
@@ -107,7 +118,7 @@ func TestRead_ErrorHasLineNumber(t *testing.T) {
 		"/a:\n  acl: world:anyone:r,ip:1.1.1.1:r": "line 2: invalid ACL id",
 		exportHeader + "\n" + good:                "line 3: the file is truncated",
 	} {
-		if _, err := ParseExport([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := parse([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
@@ -119,7 +130,7 @@ func TestRead_ErrorLineNumberIsCorrectInLargeFile(t *testing.T) {
 		nodes = append(nodes, open(fmt.Sprint("/n", i), strings.Repeat("x", 1<<20)))
 	}
 	text := append(export(t, nodes...), "/n0:\n"...)
-	_, err := ParseExport(text)
+	_, err := parse(text)
 	if got, _ := errors.AsType[*LineError](err); got == nil || got.Line != bytes.Count(text, []byte("\n")) {
 		t.Errorf("got %v, want an error in the last line", err)
 	}

@@ -110,7 +110,7 @@ func (p *Plan) noteLostDeletes(ctx context.Context) error {
 		}
 		for i, live := range states {
 			if live.code == wire.OK && live.stat.Czxid <= p.opts.UnchangedSince && live.stat.EphemeralOwner == 0 {
-				p.Changes = append(p.Changes, Change{Conflict, paths[i], "a lost write has deleted it, and a restore deletes nothing"})
+				p.note(&Node{Path: paths[i]}, Conflict, "a lost write has deleted it, and a restore deletes nothing")
 			}
 		}
 	}

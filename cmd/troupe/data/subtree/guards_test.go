@@ -1,7 +1,10 @@
 package subtree
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,7 +18,7 @@ import (
 func TestParseExport_RefusesDataThatYAMLWouldChange(t *testing.T) {
 	const head = "/a:\n  acl: world:anyone:r\n  data: "
 	for _, data := range []string{"pass #word", "a\t#b", "#ff0000", "&Xy12", "&Xy12 rest", "! x", "!x", "a\u2028b"} {
-		if nodes, err := ParseExport([]byte(head + data + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 3: ") {
+		if nodes, err := parse([]byte(head + data + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 3: ") {
 			t.Errorf("data: %s: got %+v, %v, want an error in line 3", data, nodes, err)
 		}
 	}
@@ -23,31 +26,36 @@ func TestParseExport_RefusesDataThatYAMLWouldChange(t *testing.T) {
 		"a#b": "a#b", "a&b": "a&b", "'pass #word' # comment": "pass #word", "x\n  # comment": "x",
 		"&shared x\n/b: {acl: 'world:anyone:r', data: *shared} # comment": "x",
 	} {
-		if nodes, err := ParseExport([]byte(head + data + "\n")); err != nil || string(nodes[len(nodes)-1].Data) != want {
+		if nodes, err := parse([]byte(head + data + "\n")); err != nil || string(nodes[len(nodes)-1].Data) != want {
 			t.Errorf("data: %s: got %+v, %v, want %q", data, nodes, err, want)
 		}
 	}
 }
 
-func TestParseExport_AliasesShareMemoryAndWorkAcrossChunks(t *testing.T) {
+func TestParseExport_AliasesWorkAcrossChunks(t *testing.T) {
 	text := "/a: &n\n  acl: world:anyone:r\n  data: " + strings.Repeat("x", 200_000) + "\n" +
 		"/filler:\n  acl: world:anyone:r\n  data: " + strings.Repeat("y", 2*chunkBytes) + "\n/b: *n\n/c: *n\n"
-	nodes := must(ParseExport([]byte(text)))
-	if b, c := nodes[2], nodes[3]; len(b.Data) != 200_000 || &b.Data[0] != &c.Data[0] || c.Line != 8 {
-		t.Errorf("%d bytes, last line %d; want 200000 bytes that both aliases share, and line 8", len(b.Data), c.Line)
+	nodes := must(parse([]byte(text)))
+	if c := nodes[2]; len(c.Data) != 200_000 || c.Line != 8 {
+		t.Errorf("/c has %d bytes, from line %d; want 200000 bytes, and line 8", len(c.Data), c.Line)
 	}
-	many := []byte(text)
-	for i := range 6000 {
+	many := []byte("/a: &n\n  acl: world:anyone:r\n  data: " + strings.Repeat("x", 200_000) + "\n")
+	defer func(old int64) { maxFileBytes = old }(maxFileBytes)
+	maxFileBytes = chunkBytes
+	if _, err := parse([]byte(text)); !errors.Is(err, errFileTooLarge) {
+		t.Errorf("error = %v, want the limit", err)
+	}
+	for i := range 6 {
 		many = fmt.Appendf(many, "/n%d: *n\n", i)
 	}
-	if _, err := ParseExport(many); err == nil || !strings.Contains(err.Error(), "exceed 1 GiB") {
+	if _, err := parse(many); err == nil || !strings.Contains(err.Error(), "exceed 1 GiB") {
 		t.Errorf("error = %v, want the limit", err)
 	}
 }
 
 func TestParseExport_ErrorsAreShortAndEscaped(t *testing.T) {
 	for _, text := range []string{"/a:\n  data: !%1b%5b2J x\n", strings.Repeat("x", 1000) + ": 1\n", "/a: [" + strings.Repeat("1,", 2*maxChunkTokens) + "]\n"} {
-		if _, err := ParseExport([]byte(text)); err == nil || len(err.Error()) > 2*maxErrorLength || !printable(err.Error(), "") {
+		if _, err := parse([]byte(text)); err == nil || len(err.Error()) > 2*maxErrorLength || !printable(err.Error(), "") {
 			t.Errorf("%.40q: error = %.2000q, want a short, printable one", text, err)
 		}
 	}
@@ -65,9 +73,7 @@ func TestImport_NeverJamsAQueue(t *testing.T) {
 	c := connect(t, client.Options{Servers: []string{inmemory.Start(t).Addr()}})
 	plan := func(nodes []Node, o Options) error { // as for a server that cannot set counters
 		p := &Plan{conn: c, opts: o}
-		all := must(p.sortDepthFirst(nodes))
-		inferSequenceCounters(all)
-		return p.compareAll(t.Context(), all)
+		return p.compareAll(t.Context(), NodesOf(nodes))
 	}
 	for _, nodes := range [][]Node{queue(10, 3, 4, 9), queue(0, 5), queue(0, 5)[1:]} {
 		if err := plan(nodes, Options{}); err == nil || !strings.Contains(err.Error(), "NodeExists") {
@@ -89,7 +95,7 @@ func TestImport_NeverJamsAQueue(t *testing.T) {
 }
 
 func actions(p *Plan) (all []string) {
-	for _, change := range p.Changes {
+	for change := range p.Changes {
 		all = append(all, fmt.Sprint(change.Action, " ", change.Path))
 	}
 	return all
@@ -102,12 +108,12 @@ func TestPlan_WritesOnlyWhatAnEarlierPlanHasShown(t *testing.T) {
 	wanted := []Node{open("/a", ""), open("/a/acl", ""), open("/a/deleted", ""), open("/b", ""), open("/b/x", ""), open("/b/y", "")}
 	apply(t, c, wanted[:4], Options{})
 	must(c.conn.SetACL(ctx, "/a/acl", adminOnly, -1))
-	first := must(NewPlan(ctx, c, slices.Clone(wanted), Options{Overwrite: true}))
-	saved := must(ParseSavedPlan(must(first.Save(Origin{}).Encode())))
+	first := must(newPlan(ctx, c, wanted, Options{Overwrite: true}))
+	saved := must(ParseSavedPlan(strings.NewReader(planText(t, first.Save(Origin{})))))
 	check := func(when string, o Options, want ...string) {
 		t.Helper()
 		o.Overwrite = true
-		if got := actions(must(NewPlan(ctx, c, slices.Clone(wanted), o))); !slices.Equal(got, want) {
+		if got := actions(must(newPlan(ctx, c, wanted, o))); !slices.Equal(got, want) {
 			t.Errorf("%s: plan = %q, want %q", when, got, want)
 		}
 	}
@@ -135,7 +141,7 @@ func TestApply_EachWriteIsConditionalOnDataAndACL(t *testing.T) {
 		ctx, c := t.Context(), connect(t, server(t))
 		apply(t, c, []Node{open("/acl", "wanted"), open("/both", "old"), open("/data", "old"), open("/hidden", "old"), open("/plain", "old")}, Options{})
 		withACL := func(path string) Node { return Node{Path: path, Data: []byte("wanted"), ACL: adminOnly} }
-		p := must(NewPlan(ctx, c, []Node{withACL("/acl"), withACL("/both"), open("/data", "wanted"), open("/hidden", "wanted"), withACL("/plain")},
+		p := must(newPlan(ctx, c, []Node{withACL("/acl"), withACL("/both"), open("/data", "wanted"), open("/hidden", "wanted"), withACL("/plain")},
 			Options{Overwrite: true}))
 		p.PreservesVersions = canRaise
 		must(c.conn.Set(ctx, "/acl", []byte("client"), -1))
@@ -155,15 +161,37 @@ func TestApply_EachWriteIsConditionalOnDataAndACL(t *testing.T) {
 	}
 }
 
+func planText(t *testing.T, s *SavedPlan) string {
+	var out strings.Builder
+	if err := s.Write(&out); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
 func TestSavedPlan_KeepsEveryByte(t *testing.T) {
 	acl := []wire.ACL{{Perms: wire.PermRead, ID: wire.ID{Scheme: "digest", ID: "\xff\"\\:x"}}}
-	want := &SavedPlan{Zxid: 1<<62 + 1, Decisions: []Decision{{Path: "/\xfe", Create: true}}, Nodes: []Node{
+	decisions := []*Decision{{Path: "/a", SetData: true, Content: "c", Czxid: 1, Mzxid: 2, Aversion: 3}, {Path: "/\xfe", Create: true}}
+	want := &SavedPlan{Zxid: 1<<62 + 1, decisions: slices.Values(decisions), spool: new(spool), Nodes: []Node{
 		{Path: "/\xfe", ACL: acl, Kind: wire.TTL, TTL: 5, Version: 1, Aversion: 2, NextSequence: 3, Czxid: 4, IsAboveSubtree: true},
 		{Path: "/앱", ACL: acl, Data: []byte{}}, {Path: "/b", ACL: acl, Data: []byte{0, 0xff}}}}
-	content := must(want.Encode())
-	for _, text := range []string{string(content), "\ufeff" + strings.ReplaceAll(string(content), `,"`, ",\r\n  \"")} {
-		if got, err := ParseSavedPlan([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("got %+v, %v, want %+v", got, err, want)
+	content := planText(t, want)
+	for _, text := range []string{content, "\ufeff" + strings.ReplaceAll(content, `,"`, ",\r\n  \"")} {
+		got := must(ParseSavedPlan(strings.NewReader(text)))
+		if got.Zxid != want.Zxid || !reflect.DeepEqual(got.Nodes, want.Nodes) || !reflect.DeepEqual(slices.Collect(got.decisions), decisions) {
+			t.Errorf("got %s, want %s", planText(t, got), content)
 		}
+	}
+	for _, text := range []string{"", "[]", content[:len(content)/2], content + "{}", strings.Replace(content, `"mzxid":2`, `"mzxid":3`, 1)} {
+		if _, err := ParseSavedPlan(strings.NewReader(text)); err == nil {
+			t.Errorf("%s: got a plan, want an error", text)
+		}
+	}
+}
+
+func TestSavedPlan_OpensWithTheChecksumFirst(t *testing.T) {
+	plan := must(ParseSavedPlan(bytes.NewReader(must(os.ReadFile("testdata/checksum_first.plan")))))
+	if got := len(slices.Collect(plan.decisions)); got != 2 || len(plan.Nodes) != 2 {
+		t.Errorf("the plan has %d decisions and %d znodes, want 2 of each", got, len(plan.Nodes))
 	}
 }

@@ -1,15 +1,17 @@
 // Package subtree copies znodes over the client protocol while an ensemble serves. It works with any ZooKeeper-protocol server.
 //
-//	Conn.Walk, ParseExport, or a backup -> []Node -> NewPlan -> Plan.Apply
+//	Conn.Walk, ParseExport, or a backup -> Nodes -> NewPlan -> Plan.Apply
 //	Conn.Walk -> Writer
 //
 // Applying a plan deletes nothing, and every write is conditional on the state that the plan has seen. It is not atomic, but
 // it can be repeated: a new plan holds what is still missing. A plan that a person has reviewed is saved (SavedPlan), and
 // limits the plan of the command that applies it.
+//
+// Whatever has an entry for each znode is a table, which is sorted depth first in a temporary file. Planning and applying
+// are passes over such tables, so their memory does not grow with the number of znodes.
 package subtree
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,20 +46,6 @@ func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.
 func IsWithin(path, root string) bool {
 	rest, ok := strings.CutPrefix(path, root)
 	return ok && (rest == "" || rest[0] == '/' || root == "/")
-}
-
-// CommonRoot returns the deepest path that has all nodes, other than those above the subtree, at or below it.
-func CommonRoot(nodes []Node) string {
-	root := ""
-	for _, n := range nodes {
-		if n.IsAboveSubtree {
-			continue
-		}
-		for root = cmp.Or(root, n.Path); !IsWithin(n.Path, root); {
-			root = parentOf(root)
-		}
-	}
-	return cmp.Or(root, "/")
 }
 
 // Rebase returns the new path of a znode when its subtree is moved from one root path to another.

@@ -1,6 +1,7 @@
 package subtree
 
 import (
+	"bytes"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -19,15 +20,7 @@ import (
 	"troupe/wire/properties"
 )
 
-const (
-	// MaxFileBytes limits an export file, and also its content once YAML aliases are expanded.
-	MaxFileBytes = 1 << 30
-	// chunkBytes is about how much of a large file is parsed at a time. YAML's syntax tree takes many times the text's size.
-	chunkBytes = 1 << 20
-	// maxChunkTokens limits the syntax tree of a text that cannot be split, because it has no path at the start of a line.
-	maxChunkTokens = 1 << 20
-	maxErrorLength = 600
-)
+const maxErrorLength = 600
 
 // LineError is an error in an export file, with its line number.
 type LineError struct {
@@ -38,21 +31,12 @@ type LineError struct {
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Text) }
 
 type reader struct {
-	nodes  []Node
-	lines  map[string]int // line number of each path
-	offset int            // lines before the current chunk
-	size   int64          // of the nodes so far, with aliases expanded
+	nodes  table[Node, *Node]
+	offset int   // lines before the current chunk
+	size   int64 // of the nodes so far, with aliases expanded
 
 	anchors     map[string]*yaml.Node // of earlier chunks
 	dataAnchors map[*yaml.Node]bool   // unquoted data with an anchor that no alias has used yet
-	// The parsed fields of the current chunk, which aliases share.
-	data map[fieldValue][]byte
-	acls map[*yaml.Node][]wire.ACL
-}
-
-type fieldValue struct {
-	name  string
-	value *yaml.Node
 }
 
 // errorf returns an error that is safe to print, whatever the file contains.
@@ -67,55 +51,62 @@ func (r *reader) errorf(at *yaml.Node, format string, args ...any) error {
 	return &LineError{at.Line, text}
 }
 
-// ParseExport parses and validates an export, which a person may have edited or written.
-func ParseExport(content []byte) ([]Node, error) {
-	text, err := decode(content)
+// ParseExport reads and validates a whole export, which a person may have edited or written.
+func ParseExport(file io.Reader) (Nodes, error) {
+	r := &reader{anchors: make(map[string]*yaml.Node), dataAnchors: make(map[*yaml.Node]bool)}
+	r.nodes.spool = new(spool)
+	hasHeader, hasFooter, lastLine := false, false, 0
+	err := splitExport(file, func(chunk []byte) error {
+		text, err := r.decode(chunk)
+		if err != nil {
+			return err
+		}
+		hasLine := func(start string) bool { return strings.HasPrefix(text, start) || strings.Contains(text, "\n"+start) }
+		hasHeader, hasFooter = hasHeader || hasLine(exportHeader), hasFooter || hasLine(exportFooter)
+		lastLine = r.offset + strings.Count(strings.TrimSuffix(text, "\n"), "\n") + 1
+		err = r.parseChunk(text)
+		r.offset += strings.Count(text, "\n")
+		return err
+	})
 	if err != nil {
-		return nil, err
+		return Nodes{}, err
 	}
-	r := &reader{lines: make(map[string]int), anchors: make(map[string]*yaml.Node), dataAnchors: make(map[*yaml.Node]bool)}
-	for rest := text; rest != ""; {
-		end := len(rest)
-		if i := strings.Index(rest[min(chunkBytes, end):], "\n/"); i >= 0 {
-			end = chunkBytes + i + 1
-		}
-		if err := r.parseChunk(rest[:end]); err != nil {
-			return nil, err
-		}
-		r.offset, rest = r.offset+strings.Count(rest[:end], "\n"), rest[end:]
-	}
-	if lines := "\n" + text; strings.Contains(lines, "\n"+exportHeader) && !strings.Contains(lines, "\n"+exportFooter) {
-		return nil, &LineError{strings.Count(strings.TrimSuffix(text, "\n"), "\n") + 1,
+	if hasHeader && !hasFooter {
+		return Nodes{}, &LineError{lastLine,
 			fmt.Sprintf("the file is truncated: it begins with %q and lacks %q. If you shortened it on purpose, add that line", exportHeader, exportFooter)}
 	}
 	if err := r.checkDataAnchors(); err != nil {
-		return nil, err
+		return Nodes{}, err
 	}
-	if len(r.nodes) == 0 {
-		return nil, &LineError{1, "the file has no znodes"}
+	if r.nodes.count == 0 {
+		return Nodes{}, &LineError{1, "the file has no znodes"}
 	}
-	return r.nodes, r.checkParents()
+	return r.checkTree()
 }
 
-// decode returns the text of a file in UTF-8 or UTF-16. Guessing another encoding could change data.
-func decode(content []byte) (string, error) {
-	t, err := properties.Decode(content)
-	if err != nil {
-		return "", &LineError{1, "the file is not text: " + err.Error()}
+// decode returns the text of a chunk, with LF as its line end.
+func (r *reader) decode(chunk []byte) (string, error) {
+	if before, _, found := bytes.Cut(chunk, []byte{0}); found {
+		return "", &LineError{r.offset + bytes.Count(before, []byte("\n")) + 1, "the file is not text: it has a NUL character; save the whole file as UTF-8"}
 	}
-	if !slices.Contains(content, 0) && !utf8.Valid(content) { // UTF-16 has NULs
-		for i, line := range strings.Split(string(content), "\n") {
-			if !utf8.ValidString(line) {
-				return "", &LineError{i + 1, "this is not UTF-8: save the file as UTF-8, and write binary data as base64"}
-			}
-		}
+	if len(chunk) > maxChunkTokens && countTokens(chunk) > maxChunkTokens {
+		return "", &LineError{r.offset + 1, "this part of the file is too large to parse at once: start each znode's path on a line of its own, without indentation"}
+	}
+	if !utf8.Valid(chunk) {
+		i := slices.IndexFunc(bytes.Split(chunk, []byte("\n")), func(line []byte) bool { return !utf8.Valid(line) })
+		return "", &LineError{r.offset + i + 1, "this is not UTF-8: save the file as UTF-8, and write binary data as base64"}
+	}
+	t, err := properties.Decode(chunk)
+	if err != nil {
+		return "", err
 	}
 	forbidden := func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r <= 0x9f || r == 0x2028 || r == 0x2029 || r == 0xfffe || r == 0xffff
 	}
 	if i := strings.IndexFunc(t.Content, forbidden); i >= 0 {
 		c, _ := utf8.DecodeRuneInString(t.Content[i:])
-		return "", &LineError{strings.Count(t.Content[:i], "\n") + 1, fmt.Sprintf("control character %U: remove it, or escape it inside double quotes", c)}
+		return "", &LineError{r.offset + strings.Count(t.Content[:i], "\n") + 1,
+			fmt.Sprintf("control character %U: remove it, or escape it inside double quotes", c)}
 	}
 	return t.Content, nil
 }
@@ -123,10 +114,6 @@ func decode(content []byte) (string, error) {
 var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 
 func (r *reader) parseChunk(text string) error {
-	if len(text) > maxChunkTokens && countTokens(text) > maxChunkTokens {
-		return &LineError{r.offset + 1, "this part of the file is too large to parse at once: start each znode's path, unquoted, on a line of its own"}
-	}
-	r.data, r.acls = make(map[fieldValue][]byte), make(map[*yaml.Node][]wire.ACL)
 	d, shift, err := r.decoderWithAnchors(text)
 	if err != nil {
 		return err
@@ -185,14 +172,12 @@ func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!
 
 func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	n := Node{Path: key.Value, Line: key.Line}
-	switch first := r.lines[n.Path]; {
+	switch {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
 		return r.errorf(key,
 			"%q is not a valid path: a znode path starts with / and has no trailing slash; if this is a field, indent it below its znode", n.Path)
 	case IsSystemPath(n.Path):
 		return r.errorf(key, "%s is reserved for the server and cannot be imported", QuotePath(n.Path))
-	case first != 0:
-		return r.errorf(key, "%s is already defined in line %d", QuotePath(n.Path), first)
 	case fields.Kind != yaml.MappingNode && !isNull(fields):
 		return r.errorf(key, "the fields of the znode %s, such as acl and data, must be on indented lines below its path", QuotePath(n.Path))
 	}
@@ -215,19 +200,14 @@ func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	case seen["ttl"] != (n.Kind == wire.TTL):
 		return r.errorf(key, "%s needs both 'kind: ttl' and a ttl field to be a TTL znode: add the missing field, or remove the other", QuotePath(n.Path))
 	}
-	r.size += int64(len(n.Path) + len(n.Data))
-	for _, a := range n.ACL {
-		r.size += int64(len(a.ID.Scheme) + len(a.ID.ID))
+	if r.size += int64(len(n.Path)); r.size > maxFileBytes {
+		return &LineError{n.Line, tooLargeExpanded}
 	}
-	if r.lines[parentOf(n.Path)] == 0 { // its ancestors will be added
-		r.size += int64(len(n.Path)) * int64(strings.Count(n.Path, "/")-1) / 2
-	}
-	if r.size > MaxFileBytes {
-		return r.errorf(key, "the znodes so far exceed 1 GiB, counting every alias and missing parent: split the file")
-	}
-	r.lines[n.Path], r.nodes = n.Line, append(r.nodes, n)
+	r.nodes.add(&n)
 	return nil
 }
+
+const tooLargeExpanded = "the znodes exceed 1 GiB, counting every alias and missing parent: split the file"
 
 func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 	name, text := key.Value, value.Value
@@ -250,10 +230,7 @@ func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 	case value.Style&yaml.TaggedStyle != 0 && value.Tag != "!!str":
 		return r.errorf(value, "the YAML tag %s is not supported: put text in quotes, and binary data in the field base64", value.Tag)
 	}
-	if data, parsed := r.data[fieldValue{name, value}]; parsed {
-		n.Data = data
-		return nil
-	}
+	r.size += int64(len(text))
 	switch name {
 	case "data":
 		if value.Style == 0 && (strings.HasPrefix(text, "“") || strings.HasPrefix(text, "‘")) {
@@ -263,14 +240,13 @@ func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 		}
 		if !isNull(value) {
 			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
-			r.data[fieldValue{name, value}] = n.Data
 		}
 	case "base64":
 		data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 		if err != nil {
 			return r.errorf(value, "%v", err)
 		}
-		n.Data, r.data[fieldValue{name, value}] = data, data
+		n.Data = data
 	case "kind":
 		for kind, known := range kindNames {
 			if strings.EqualFold(text, known) {
@@ -297,16 +273,15 @@ func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 }
 
 func (r *reader) parseACL(n *Node, value *yaml.Node) error {
-	if acl, parsed := r.acls[value]; parsed {
-		n.ACL = acl
-		return nil
-	}
 	entries := []*yaml.Node{value}
 	if value.Kind == yaml.SequenceNode {
 		entries = value.Content
 	}
 	for _, entry := range entries {
 		text := resolveAlias(entry).Value
+		if r.size += int64(len(text)); r.size > maxFileBytes {
+			return &LineError{n.Line, tooLargeExpanded}
+		}
 		first, last := strings.Index(text, ":"), strings.LastIndex(text, ":")
 		if first <= 0 || first == last {
 			return r.errorf(entry, "invalid ACL entry: want SCHEME:ID:PERMISSIONS, such as world:anyone:cdrwa")
@@ -329,23 +304,28 @@ func (r *reader) parseACL(n *Node, value *yaml.Node) error {
 		}
 		n.ACL = append(n.ACL, a)
 	}
-	n.ACL = slices.Clip(n.ACL)
-	r.acls[value] = n.ACL
 	return nil
 }
 
-// checkParents refuses a znode below an ephemeral one.
-func (r *reader) checkParents() error {
-	ephemeral := make(map[string]bool)
-	for _, n := range r.nodes {
-		if n.Kind == wire.Ephemeral {
-			ephemeral[n.Path] = true
+// checkTree finds the mistakes that involve several znodes.
+func (r *reader) checkTree() (Nodes, error) {
+	nodes := Nodes{all: r.nodes.all, spool: r.nodes.spool}
+	previous, ephemeral := new(Node), ""
+	for n := range nodes.withAncestors {
+		switch {
+		case n.IsAboveSubtree:
+			if r.size += int64(len(n.Path)); r.size > maxFileBytes {
+				return Nodes{}, &LineError{n.Line, tooLargeExpanded}
+			}
+			continue
+		case n.Path == previous.Path:
+			return Nodes{}, &LineError{n.Line, fmt.Sprintf("%s is already defined in line %d", QuotePath(n.Path), previous.Line)}
+		case ephemeral != "" && parentOf(n.Path) == ephemeral:
+			return Nodes{}, &LineError{n.Line, fmt.Sprintf("%s is below an ephemeral znode", QuotePath(n.Path))}
+		case n.Kind == wire.Ephemeral:
+			ephemeral = n.Path
 		}
+		previous, nodes.root = n, commonRoot(nodes.root, n.Path)
 	}
-	for _, n := range r.nodes {
-		if ephemeral[parentOf(n.Path)] {
-			return &LineError{n.Line, fmt.Sprintf("%s is below an ephemeral znode", QuotePath(n.Path))}
-		}
-	}
-	return nil
+	return nodes, nodes.spool.err
 }

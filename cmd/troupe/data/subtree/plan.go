@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"troupe/actors/data/tree/znode"
@@ -72,8 +71,11 @@ type Change struct {
 type Plan struct {
 	// Zxid is the server's zxid when planning began. The plan reflects all writes up to it.
 	Zxid           wire.Zxid
-	Changes        []Change
 	UnchangedCount int
+	// EphemeralCount is the number of ephemeral nodes, which are always skipped.
+	EphemeralCount int
+	// HasCounters reports whether any wanted node has a version or a sequence counter.
+	HasCounters bool
 	// PreservesVersions reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
 	// start at 0 in the copies.
 	PreservesVersions bool
@@ -83,128 +85,44 @@ type Plan struct {
 
 	conn            *Conn
 	opts            Options
-	root            string              // the deepest common ancestor of the wanted nodes
-	approved        map[string]Decision // those of Options.Approved, by path
-	writes          []*planStep         // creates and data writes, parents before children
-	finalACLChanges []*planStep         // ACL changes, which run last because a new ACL may forbid creates
+	spool           *spool
+	root            string   // the deepest common ancestor of the wanted nodes
+	approved        Decision // that of Options.Approved for the znode that is being planned
+	changes         table[Change, *Change]
+	counts          map[Action]int
+	writes          stepTable // creates and data writes
+	finalACLChanges stepTable // ACL changes, which run last because a new ACL may forbid creates
+	maxRequest      int       // the size of the largest request that the server accepts; 0 for Keeper, which has no limit
+	needsStaging    bool      // some step is staged
 }
 
-// NewPlan compares nodes with the server's znodes, and changes nothing. It sorts the nodes. Ancestors that neither side has are
-// planned without data, and with the ACL of the first node below them.
-func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, error) {
-	p := &Plan{conn: conn, opts: o}
-	all, err := p.sortDepthFirst(nodes)
-	if err != nil {
-		return nil, err
-	}
-	p.root = CommonRoot(nodes)
-	inferSequenceCounters(all)
+// NewPlan compares nodes with the server's znodes, and changes nothing. Ancestors that neither side has are planned
+// without data, and with the ACL of the first node below them.
+func NewPlan(ctx context.Context, conn *Conn, nodes Nodes, o Options) (p *Plan, err error) {
+	p = &Plan{conn: conn, opts: o}
 	p.PreservesVersions, err = conn.SupportsSettingVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.compareAll(ctx, all); err != nil {
-		return nil, err
+	err = p.compareAll(ctx, nodes)
+	if err == nil {
+		err = p.preflight(ctx)
 	}
-	return p, p.preflight(ctx)
+	return p, cmp.Or(p.Err(), err)
 }
 
-// compareAll plans the writes for all nodes.
-func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
-	conn, o := p.conn, p.opts
-	if _, err := conn.read(ctx, []wire.Request{&wire.Sync{Path: "/"}}); err != nil {
-		return err
+// Err returns the error if a temporary file could not be read, so that a list of changes or decisions has ended early.
+func (p *Plan) Err() error {
+	if p.opts.Approved != nil {
+		return cmp.Or(p.spool.err, p.opts.Approved.spool.err)
 	}
-	p.Zxid = conn.LastZxid()
-	if o.Approved != nil {
-		if err := p.loadApproved(all); err != nil {
-			return err
-		}
-	}
-	root, err := conn.readZnodes(ctx, []string{"/"})
-	if err != nil {
-		return err
-	}
-	o.Progress.Start("Comparing", int64(len(all)), "znodes")
-	defer o.Progress.Stop()
-	parents := map[string]*parent{"/": parentAt(&root[0])}
-	if err := p.compareChildren(ctx, "/", &root[0], parents["/"]); err != nil {
-		return err
-	}
-	for batch := range slices.Chunk(all, readBatch) {
-		var paths []string
-		for _, n := range batch {
-			if up := parents[parentOf(n.Path)]; up == nil || !up.missing {
-				paths = append(paths, n.Path)
-			}
-		}
-		states, err := conn.readZnodes(ctx, paths)
-		if err != nil {
-			return err
-		}
-		for _, n := range batch {
-			live := &state{code: wire.NoNode}
-			if len(paths) > 0 && paths[0] == n.Path {
-				live, paths, states = &states[0], paths[1:], states[1:]
-			}
-			parents[n.Path] = p.add(n, live, cmp.Or(parents[parentOf(n.Path)], &parent{}))
-			if err := p.compareChildren(ctx, n.Path, live, parents[n.Path]); err != nil {
-				return err
-			}
-		}
-		o.Progress.Add(len(batch))
-	}
-	if err := p.noteLostDeletes(ctx); err != nil {
-		return err
-	}
-	return p.checkSequenceCounters(all, parents)
-}
-
-// loadApproved indexes the decisions of the earlier plan. Its writes for znodes that are no longer wanted are conflicts.
-func (p *Plan) loadApproved(all []*Node) error {
-	earlier := p.opts.Approved
-	if p.Zxid < earlier.Zxid {
-		return fmt.Errorf("the plan was made at zxid %v, but the ensemble is only at %v, so the plan is for another ensemble. Nothing was written",
-			earlier.Zxid, p.Zxid)
-	}
-	p.approved = make(map[string]Decision, len(earlier.Decisions))
-	for _, d := range earlier.Decisions {
-		path := string(d.Path)
-		p.approved[path] = d
-		_, wanted := slices.BinarySearchFunc(all, path, func(n *Node, path string) int { return ComparePaths(n.Path, path) })
-		if !wanted && d.writes() {
-			p.Changes = append(p.Changes, Change{Conflict, path, "the source no longer has it"})
-		}
-	}
-	return nil
-}
-
-// sortDepthFirst returns the nodes depth first, with all their ancestors.
-func (p *Plan) sortDepthFirst(nodes []Node) (all []*Node, err error) {
-	slices.SortFunc(nodes, func(a, b Node) int { return ComparePaths(a.Path, b.Path) })
-	last := "" // the previous node's path; in depth-first order, only its ancestors can be shared with later nodes
-	for i := range nodes {
-		n := &nodes[i]
-		switch {
-		case !p.conn.validPath(n.Path):
-			return nil, fmt.Errorf("%q is not a valid path for a znode", n.Path)
-		case p.conn.isSystemPath(n.Path):
-			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", QuotePath(n.Path))
-		case n.Path == last:
-			return nil, fmt.Errorf("the znode %s is listed twice", QuotePath(n.Path))
-		}
-		first := len(all)
-		for up := parentOf(n.Path); up != "" && up != "/" && !IsWithin(last, up); up = parentOf(up) {
-			all = slices.Insert(all, first, &Node{Path: up, ACL: n.ACL, IsAboveSubtree: true})
-		}
-		all, last = append(all, n), n.Path
-	}
-	return all, nil
+	return p.spool.err
 }
 
 // parent is the result of planning a znode, as far as the planning of its children needs it.
 type parent struct {
-	step    *planStep // the step that creates the znode or raises its counter; may be nil
+	path    string
+	step    *planStep // the step that creates the znode or raises its counter, not yet in Plan.writes; may be nil
 	missing bool
 	blocked bool // the znode will not exist, or cannot have children
 	// replaced means that a client has created the znode again since Options.Approved, with a sequence counter that the
@@ -215,6 +133,9 @@ type parent struct {
 	// pzxid is that of the last create or delete of a live child. A missing znode inherits it.
 	pzxid    wire.Zxid
 	sequence int32 // the sequence counter that the plan leaves behind, if the server cannot set it
+	// wantedSequence is the node's counter, and lastSequential the child to be created with the highest number below it.
+	wantedSequence int32
+	lastSequential *Node
 }
 
 // parentAt returns the parent for a znode that exists.
@@ -226,12 +147,13 @@ func parentAt(live *state) *parent {
 }
 
 func (p *Plan) note(n *Node, a Action, detail string) {
-	p.Changes = append(p.Changes, Change{a, n.Path, detail})
+	p.changes.add(&Change{a, n.Path, detail})
+	p.counts[a]++
 }
 
 // leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not said the same.
 func (p *Plan) leaveAlone(n *Node, why string) {
-	if p.opts.History.Fork == nil && (p.opts.Approved == nil || p.approved[n.Path].Skip) {
+	if p.opts.History.Fork == nil && (p.opts.Approved == nil || p.approved.Skip) {
 		p.note(n, Skip, why)
 	} else {
 		p.note(n, Conflict, why)
@@ -240,10 +162,11 @@ func (p *Plan) leaveAlone(n *Node, why string) {
 
 // add plans the writes for one znode, given its state on the server and the plan for its parent.
 func (p *Plan) add(n *Node, live *state, up *parent) *parent {
-	missing, approved := live.code == wire.NoNode, p.approved[n.Path]
+	missing, approved := live.code == wire.NoNode, p.approved
 	switch {
 	case n.Kind == wire.Ephemeral:
 		p.note(n, Skip, "ephemeral")
+		p.EphemeralCount++
 	case up.blocked:
 		p.leaveAlone(n, "its parent is skipped")
 	case live.stat.EphemeralOwner != 0:
@@ -282,14 +205,12 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 }
 
 func (p *Plan) planCreate(n *Node, up *parent) *parent {
-	s := &planStep{Node: n, kind: createNode}
-	p.writes = append(p.writes, s)
 	if up.step != nil {
 		up.step.children++
 	}
-	up.sequence++
+	up.countCreate(n)
 	p.note(n, Create, "")
-	return &parent{step: s, missing: true, pzxid: up.pzxid}
+	return &parent{step: &planStep{Node: n, kind: createNode}, missing: true, pzxid: up.pzxid}
 }
 
 // isProtected reports whether a client has written a znode after Options.UnchangedSince. A later write that stored the
@@ -319,18 +240,18 @@ func awaitsData(n *Node, live *state) bool {
 
 // planExisting plans the writes for a znode that already exists on the server.
 func (p *Plan) planExisting(n *Node, live *state) *parent {
-	before, self := len(p.Changes), parentAt(live)
+	before, self := p.changes.count, parentAt(live)
 	self.sequence = p.conn.nextSequence(live.stat)
 	staged := isStaging(live.acl, n.ACL)
 	if !n.IsAboveSubtree {
 		p.planContent(n, live, !bytes.Equal(live.data, n.Data), !staged && !sameACL(live.acl, n.ACL))
 	}
-	approved, isFirstPlan := p.approved[n.Path], p.opts.Approved == nil
+	approved, isFirstPlan := p.approved, p.opts.Approved == nil
 	switch {
 	case !staged:
 	case isFirstPlan || approved.Create || approved.FinishACL:
 		p.note(n, AdjustVersionsOrACL, "finish the ACL of an interrupted run")
-		p.finalACLChanges = append(p.finalACLChanges, &planStep{Node: n, kind: finishACL, plannedStat: live.stat})
+		p.finalACLChanges.add(&planStep{Node: n, kind: finishACL, plannedStat: live.stat})
 	default:
 		p.leaveAlone(n, "its ACL was set after the plan")
 	}
@@ -341,11 +262,10 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 	case isFirstPlan || approved.Create || approved.RaiseSequence:
 		p.note(n, AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
 		self.step = &planStep{Node: n, kind: raiseSequence}
-		p.writes = append(p.writes, self.step)
 	default:
 		self.replaced = live.stat.Czxid > p.opts.Approved.Zxid
 	}
-	if len(p.Changes) == before && !n.IsAboveSubtree {
+	if p.changes.count == before && !n.IsAboveSubtree {
 		p.UnchangedCount++
 	}
 	return self
@@ -360,7 +280,7 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	if aclDiffers {
 		what = append(what, "ACL")
 	}
-	detail, approved := strings.Join(what, ", "), p.approved[n.Path]
+	detail, approved := strings.Join(what, ", "), p.approved
 	switch {
 	case detail == "":
 	case !p.opts.Overwrite && !approved.Create:
@@ -375,23 +295,19 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	default:
 		p.note(n, Overwrite, detail)
 		if dataDiffer {
-			p.writes = append(p.writes, &planStep{Node: n, kind: setData, plannedStat: live.stat})
+			p.writes.add(&planStep{Node: n, kind: setData, plannedStat: live.stat})
 		}
 		if aclDiffers {
-			p.finalACLChanges = append(p.finalACLChanges, &planStep{Node: n, kind: setACL, plannedStat: live.stat, followsSetData: dataDiffer})
+			p.finalACLChanges.add(&planStep{Node: n, kind: setACL, plannedStat: live.stat, followsSetData: dataDiffer})
 		}
 	}
 }
+
+// Changes is an iter.Seq of the plan's changes, depth first.
+func (p *Plan) Changes(yield func(*Change) bool) { p.changes.all(yield) }
 
 // Count returns the number of changes with an action.
-func (p *Plan) Count(a Action) (n int) {
-	for _, c := range p.Changes {
-		if c.Action == a {
-			n++
-		}
-	}
-	return n
-}
+func (p *Plan) Count(a Action) int { return p.counts[a] }
 
 // Empty reports whether Apply would write nothing.
-func (p *Plan) Empty() bool { return len(p.writes)+len(p.finalACLChanges) == 0 }
+func (p *Plan) Empty() bool { return p.writes.count+p.finalACLChanges.count == 0 }

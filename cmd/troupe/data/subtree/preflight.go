@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"troupe/actors/data/tree/znode"
@@ -22,22 +23,25 @@ func (p *Plan) preflight(ctx context.Context) error {
 	if p.conn.serverIsKeeper || p.Empty() {
 		return nil
 	}
-	if err := p.checkSizes(ctx); err != nil {
-		return err
-	}
 	var probes []wire.Request
 	var of []*planStep
-	seen := make(map[string]bool)
-	for _, steps := range [][]*planStep{p.writes, p.finalACLChanges} {
-		for _, s := range steps {
-			if s.kind != createNode && s.kind != setACL || len(probes) == maxProbes {
-				continue
+	var largest *planStep
+	for _, steps := range []*stepTable{&p.writes, &p.finalACLChanges} {
+		for s := range steps.all {
+			if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
+				largest = s
 			}
-			if key := fmt.Sprint(s.Kind == wire.TTL, s.ACL); !seen[key] {
-				seen[key] = true
-				probes, of = append(probes, &wire.Multi{Ops: []wire.Request{s.createRequest(missingParent)}}), append(of, s)
+			isAlike := func(o *planStep) bool {
+				return (o.Kind == wire.TTL) == (s.Kind == wire.TTL) && slices.Equal(o.ACL, s.ACL)
+			}
+			if (s.kind == createNode || s.kind == setACL) && len(probes) < maxProbes && !slices.ContainsFunc(of, isAlike) {
+				probes = append(probes, &wire.Multi{Ops: []wire.Request{s.createRequest(missingParent)}})
+				of = append(of, &planStep{Node: &Node{Path: s.Path, ACL: s.ACL, Kind: s.Kind, Line: s.Line}})
 			}
 		}
+	}
+	if err := p.checkSize(ctx, largest); err != nil {
+		return err
 	}
 	replies, err := p.conn.read(ctx, probes)
 	for i, r := range replies {
@@ -58,28 +62,24 @@ const (
 	multiMargin = 4 << 10
 )
 
-// checkSizes marks the steps whose data are too large for a multi. It returns an error if some data are too large even
-// for a plain setData.
-func (p *Plan) checkSizes(ctx context.Context) error {
+// isOversized reports whether the data of a step are too large for a multi.
+func (p *Plan) isOversized(s *planStep) bool {
+	return p.maxRequest > 0 && s.writesData() && len(s.Data) > multiMargin && s.size()+multiMargin > p.maxRequest
+}
+
+// checkSize sets maxRequest. It returns an error if the data of the largest step, which may be nil, are too large even for
+// a plain setData.
+func (p *Plan) checkSize(ctx context.Context, largest *planStep) error {
 	limit, err := p.conn.maxRequest(ctx)
-	if err != nil {
+	if err != nil || largest == nil {
 		return err
 	}
-	var largest *planStep
-	for _, s := range p.writes {
-		s.oversized = s.writesData() && len(s.Data) > multiMargin && s.size()+multiMargin > cmp.Or(limit, defaultMaxRequest)
-		if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
-			largest = s
-		}
-	}
-	if largest == nil {
-		return nil
-	}
+	p.maxRequest = cmp.Or(limit, defaultMaxRequest)
 	size := len(largest.Path) + len(largest.Data)
 	if limit > 0 && size+setDataOverhead > limit {
 		return largest.refusalError(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
 	}
-	if limit == 0 && largest.oversized { // a server closes the connection after a request that is too large
+	if limit == 0 && p.isOversized(largest) { // a server closes the connection after a request that is too large
 		probe := &wire.SetData{Path: missingParent, Data: make([]byte, size-len(missingParent))}
 		if _, err = p.conn.read(ctx, []wire.Request{probe}); needsResend(err) {
 			return largest.refusalError(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))

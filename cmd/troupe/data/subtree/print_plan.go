@@ -12,18 +12,22 @@ const maxListed = 20
 // Print writes the plan in human-readable form.
 func (p *Plan) Print(w io.Writer) {
 	for _, a := range []Action{Create, Overwrite, AdjustVersionsOrACL, DiffersButKept, Skip, Conflict} {
-		n, listsAll := 0, p.opts.Verbose || a == Conflict && p.opts.History.Fork != nil
-		for _, c := range p.Changes {
-			if c.Action != a {
-				continue
+		unlisted := 0
+		if listsAll := p.opts.Verbose || a == Conflict && p.opts.History.Fork != nil; !listsAll {
+			unlisted = max(p.Count(a)-maxListed, 0)
+		}
+		left := p.Count(a) - unlisted
+		for c := range p.Changes {
+			if left == 0 {
+				break
 			}
-			n++
-			if n <= maxListed || listsAll {
+			if c.Action == a {
 				fmt.Fprintf(w, "  %-9s  %s%s\n", a, QuotePath(c.Path), strings.TrimSuffix(": "+c.Detail, ": "))
+				left--
 			}
 		}
-		if n > maxListed && !listsAll {
-			fmt.Fprintf(w, "  %-9s  ... and %d more (--verbose lists all)\n", a, n-maxListed)
+		if unlisted > 0 {
+			fmt.Fprintf(w, "  %-9s  ... and %d more (--verbose lists all)\n", a, unlisted)
 		}
 	}
 	fmt.Fprintf(w, "Plan: %d to create, %d to overwrite, %d to adjust, %d differing and kept, %d skipped, %d identical. Nothing is deleted.\n",

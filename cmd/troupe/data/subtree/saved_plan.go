@@ -1,10 +1,16 @@
 package subtree
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
+	"iter"
 	"strconv"
 	"time"
 
@@ -15,12 +21,14 @@ const savedPlanFormat = 1
 
 // SavedPlan is a plan that a later command can apply.
 type SavedPlan struct {
-	Zxid      wire.Zxid  `json:"zxid"` // see Plan.Zxid
-	Overwrite bool       `json:"overwrite"`
-	Origin    Origin     `json:"origin"`
-	Decisions []Decision `json:"decisions"`
+	Zxid      wire.Zxid `json:"zxid"` // see Plan.Zxid
+	Overwrite bool      `json:"overwrite"`
+	Origin    Origin    `json:"origin"`
 	// Nodes are the wanted znodes; nil if the plan was saved without its data.
 	Nodes []Node `json:"-"`
+
+	decisions iter.Seq[*Decision] // depth first
+	spool     *spool
 }
 
 // Origin says what a plan restores. It is zero for an import.
@@ -37,16 +45,7 @@ type Origin struct {
 
 // Save returns the plan's record, without its data.
 func (p *Plan) Save(origin Origin) *SavedPlan {
-	return &SavedPlan{Zxid: p.Zxid, Overwrite: p.opts.Overwrite, Origin: origin, Decisions: p.Decisions()}
-}
-
-// planFile is the JSON document of a SavedPlan.
-type planFile struct {
-	Format int `json:"troupe_plan"`
-	// Checksum is that of the compact document without it, so that only a change of the content invalidates it.
-	Checksum string `json:"sha256,omitempty"`
-	*SavedPlan
-	Znodes []savedNode `json:"znodes,omitempty"`
+	return &SavedPlan{Zxid: p.Zxid, Overwrite: p.opts.Overwrite, Origin: origin, decisions: p.decisions(), spool: p.spool}
 }
 
 type savedNode struct {
@@ -84,59 +83,125 @@ func (s *exactString) UnmarshalText(text []byte) error {
 	return err
 }
 
-func (f planFile) checksum() (string, error) {
-	f.Checksum = ""
-	h := sha256.New()
-	err := json.NewEncoder(h).Encode(f)
-	return fmt.Sprintf("%x", h.Sum(nil)), err
+// Write writes the plan's file: a JSON object that ends with the checksum of its compact form without that field, so that
+// only a change of the content invalidates it.
+func (s *SavedPlan) Write(w io.Writer) error {
+	out := bufio.NewWriter(w)
+	sum, err := s.writeFields(out)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(out, `,"sha256":%q}`+"\n", sum)
+	return out.Flush()
 }
 
-// Encode returns the content of the plan's file.
-func (s *SavedPlan) Encode() (content []byte, err error) {
-	f := planFile{Format: savedPlanFormat, SavedPlan: s}
+// writeFields writes the object without its checksum and its closing brace, an element at a time.
+func (s *SavedPlan) writeFields(w io.Writer) (checksum string, err error) {
+	h, size := sha256.New(), 0
+	write := func(prefix string, value any, without string) {
+		b, failed := json.Marshal(value)
+		b = append([]byte(prefix), bytes.TrimSuffix(b, []byte(without))...)
+		h.Write(b)
+		n, unwritten := w.Write(b)
+		size, err = size+n, cmp.Or(err, failed, unwritten)
+	}
+	write("", struct {
+		Format int `json:"troupe_plan"`
+		*SavedPlan
+		Decisions [0]Decision `json:"decisions"`
+	}{Format: savedPlanFormat, SavedPlan: s}, "]}")
+	prefix := ""
+	for d := range s.decisions {
+		write(prefix, d, "")
+		prefix = ","
+	}
+	prefix = `],"znodes":[`
 	for _, n := range s.Nodes {
 		saved := savedNode{Path: exactString(n.Path), Data: n.Data, Kind: n.Kind, TTL: n.TTL,
 			Version: n.Version, Aversion: n.Aversion, NextSequence: n.NextSequence, Czxid: n.Czxid, IsAboveSubtree: n.IsAboveSubtree}
 		for _, a := range n.ACL {
 			saved.ACL = append(saved.ACL, savedACL{exactString(a.ID.Scheme), exactString(a.ID.ID), a.Perms})
 		}
-		f.Znodes = append(f.Znodes, saved)
+		write(prefix, saved, "")
+		prefix = ","
 	}
-	if f.Checksum, err = f.checksum(); err != nil {
-		return nil, err
+	_, unwritten := io.WriteString(w, "]")
+	h.Write([]byte("]}\n"))
+	const checksumRoom = 100
+	if int64(size+checksumRoom) > maxFileBytes {
+		return "", errors.New("the plan exceeds 1 GiB: restore smaller subtrees")
 	}
-	content, err = json.Marshal(f)
-	if err == nil && len(content) >= MaxFileBytes {
-		err = errors.New("the plan exceeds 1 GiB: restore smaller subtrees")
-	}
-	return append(content, '\n'), err
+	return fmt.Sprintf("%x", h.Sum(nil)), cmp.Or(err, unwritten, s.spool.err)
 }
 
-// ParseSavedPlan parses the result of SavedPlan.Encode.
-func ParseSavedPlan(content []byte) (*SavedPlan, error) {
-	const notAPlan = "it is not a complete plan that 'troupe restore --save-plan' has written"
-	text, err := decode(content)
-	if err != nil {
-		return nil, errors.New(notAPlan)
-	}
-	f := planFile{SavedPlan: new(SavedPlan)}
-	err = json.Unmarshal([]byte(text), &f)
-	switch {
-	case f.Format > savedPlanFormat:
-		return nil, fmt.Errorf("it has format %d, which needs a later release of Troupe", f.Format)
-	case err != nil || f.Format != savedPlanFormat:
-		return nil, errors.New(notAPlan)
-	}
-	if sum, err := f.checksum(); err != nil || sum != f.Checksum {
-		return nil, errors.New("it does not match its checksum, so it was edited or damaged: print a new plan")
-	}
-	for _, saved := range f.Znodes {
-		n := Node{Path: string(saved.Path), Data: saved.Data, Kind: saved.Kind, TTL: saved.TTL,
-			Version: saved.Version, Aversion: saved.Aversion, NextSequence: saved.NextSequence, Czxid: saved.Czxid, IsAboveSubtree: saved.IsAboveSubtree}
-		for _, a := range saved.ACL {
-			n.ACL = append(n.ACL, wire.ACL{Perms: a.Perms, ID: wire.ID{Scheme: string(a.Scheme), ID: string(a.ID)}})
+// ParseSavedPlan reads what SavedPlan.Write has written.
+func ParseSavedPlan(file io.Reader) (*SavedPlan, error) {
+	decisions := &table[Decision, *Decision]{spool: new(spool)}
+	s := &SavedPlan{decisions: decisions.all, spool: decisions.spool}
+	var format int
+	var checksum string
+	fields := map[string]any{"troupe_plan": &format, "sha256": &checksum, "zxid": &s.Zxid, "overwrite": &s.Overwrite, "origin": &s.Origin}
+	d := json.NewDecoder(textReader(file))
+	err := decodeMembers(d, '{', func() error {
+		name, err := d.Token()
+		switch {
+		case err != nil:
+			return err
+		case name == "decisions":
+			return decodeMembers(d, '[', func() error {
+				var one Decision
+				err := d.Decode(&one)
+				decisions.add(&one)
+				return err
+			})
+		case name == "znodes":
+			return decodeMembers(d, '[', func() error { return s.decodeNode(d) })
 		}
-		f.Nodes = append(f.Nodes, n)
+		return d.Decode(cmp.Or[any](fields[fmt.Sprint(name)], new(json.RawMessage)))
+	})
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+		return nil, err
 	}
-	return f.SavedPlan, nil
+	switch _, end := d.Token(); {
+	case format > savedPlanFormat:
+		return nil, fmt.Errorf("it has format %d, which needs a later release of Troupe", format)
+	case err != nil || end != io.EOF || format != savedPlanFormat:
+		return nil, errors.New("it is not a complete plan that 'troupe restore --save-plan' has written")
+	}
+	sum, err := s.writeFields(io.Discard)
+	if err == nil && sum != checksum {
+		err = errors.New("it does not match its checksum, so it was edited or damaged: print a new plan")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// decodeMembers reads a JSON object or array, and calls decode for each of its members.
+func decodeMembers(d *json.Decoder, opening json.Delim, decode func() error) error {
+	if token, err := d.Token(); token != opening {
+		return cmp.Or(err, fmt.Errorf("want %v", opening))
+	}
+	for d.More() {
+		if err := decode(); err != nil {
+			return err
+		}
+	}
+	_, err := d.Token()
+	return err
+}
+
+func (s *SavedPlan) decodeNode(d *json.Decoder) error {
+	var saved savedNode
+	if err := d.Decode(&saved); err != nil {
+		return err
+	}
+	n := Node{Path: string(saved.Path), Data: saved.Data, Kind: saved.Kind, TTL: saved.TTL,
+		Version: saved.Version, Aversion: saved.Aversion, NextSequence: saved.NextSequence, Czxid: saved.Czxid, IsAboveSubtree: saved.IsAboveSubtree}
+	for _, a := range saved.ACL {
+		n.ACL = append(n.ACL, wire.ACL{Perms: a.Perms, ID: wire.ID{Scheme: string(a.Scheme), ID: string(a.ID)}})
+	}
+	s.Nodes = append(s.Nodes, n)
+	return nil
 }

@@ -18,47 +18,57 @@ func sequenceNumber(path string) (number int32, ok bool) {
 	return int32(n), err == nil
 }
 
-// inferSequenceCounters gives each parent that has no counter one above the numbers of its sequential children. A file
-// that a person wrote, or an export of a single child, lacks it. Only zero-padded numbers count: others may be times.
-func inferSequenceCounters(all []*Node) {
+// sequenceCounter is a lower limit of a znode's counter.
+type sequenceCounter struct {
+	path string
+	next int32
+}
+
+type counterTable = table[sequenceCounter, *sequenceCounter]
+
+// impliedCounter returns the counter that a node's name implies for its parent. Only zero-padded numbers count: others
+// may be times.
+func impliedCounter(n *Node) (sequenceCounter, bool) {
 	const firstUnpadded = 1_000_000_000
-	next := make(map[string]int32)
-	for _, n := range all {
-		if number, ok := sequenceNumber(n.Path); ok && number < firstUnpadded && n.Kind != wire.Ephemeral {
-			next[parentOf(n.Path)] = max(next[parentOf(n.Path)], number+1)
-		}
-	}
-	for _, n := range all {
-		if n.NextSequence == 0 && n.Czxid == 0 {
-			n.NextSequence = next[n.Path]
+	number, ok := sequenceNumber(n.Path)
+	return sequenceCounter{parentOf(n.Path), number + 1}, ok && number < firstUnpadded && n.Kind != wire.Ephemeral
+}
+
+// inferCounter gives a parent that has no counter one above the numbers of its sequential children. A file that a person
+// wrote, or an export of a single child, lacks it.
+func (p *planPass) inferCounter(n *Node) {
+	lacksCounter := n.NextSequence == 0 && n.Czxid == 0
+	for c := p.counters.take(n.Path); c != nil; c = p.counters.take(n.Path) {
+		if lacksCounter && c.path == n.Path {
+			n.NextSequence = max(n.NextSequence, c.next)
 		}
 	}
 }
 
-// checkSequenceCounters refuses a plan that would jam a queue on a server that cannot set counters. There, a counter
+// countCreate notes that the plan creates a child.
+func (up *parent) countCreate(child *Node) {
+	up.sequence++
+	number, sequential := sequenceNumber(child.Path)
+	if sequential && number < up.wantedSequence && (up.lastSequential == nil || number > up.lastNumber()) {
+		up.lastSequential = child
+	}
+}
+
+func (up *parent) lastNumber() int32 {
+	number, _ := sequenceNumber(up.lastSequential.Path)
+	return number
+}
+
+// checkSequenceCounter refuses a plan that would jam a queue on a server that cannot set counters. There, a counter
 // equals the number of children ever created. Once it reaches the number of a copied child, the sequential create
 // fails, and does not advance the counter.
-func (p *Plan) checkSequenceCounters(all []*Node, parents map[string]*parent) error {
-	if p.PreservesVersions || p.opts.IgnoreSequenceCounters {
+func (p *Plan) checkSequenceCounter(up *parent) error {
+	if p.PreservesVersions || p.opts.IgnoreSequenceCounters || up.lastSequential == nil || up.lastNumber() < up.sequence {
 		return nil
 	}
-	wanted := make(map[string]int32)
-	for _, n := range all {
-		if n.NextSequence > 0 {
-			wanted[n.Path] = n.NextSequence
-		}
-	}
-	for _, s := range p.writes {
-		number, sequential := sequenceNumber(s.Path)
-		dir := parentOf(s.Path)
-		if s.kind != createNode || !sequential || number >= wanted[dir] || number < parents[dir].sequence {
-			continue
-		}
-		text := fmt.Sprintf("%s is a sequential znode, but this server cannot set sequence counters. The counter of its parent would be %d, "+
-			"so sequential creates there would get out of order and then fail with NodeExists. Nothing was written. "+
-			"If nobody creates sequential znodes there, add --ignore-sequence-counters",
-			QuotePath(s.Path), parents[dir].sequence)
-		return &LineError{s.Line, text}
-	}
-	return nil
+	text := fmt.Sprintf("%s is a sequential znode, but this server cannot set sequence counters. The counter of its parent would be %d, "+
+		"so sequential creates there would get out of order and then fail with NodeExists. Nothing was written. "+
+		"If nobody creates sequential znodes there, add --ignore-sequence-counters",
+		QuotePath(up.lastSequential.Path), up.sequence)
+	return &LineError{up.lastSequential.Line, text}
 }

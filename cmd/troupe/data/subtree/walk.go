@@ -13,8 +13,23 @@ import (
 // visitedZnode is what Walk has read of a znode.
 type visitedZnode struct {
 	Node
-	stat    wire.Stat
-	deleted bool
+	stat     wire.Stat
+	deleted  bool
+	deferred bool // its data and children are not read yet
+}
+
+type walkEntry = treewalk.Entry[*visitedZnode]
+
+// cost estimates the memory that a znode's data and the entries of its children take.
+func (n *visitedZnode) cost() int { return int(n.stat.DataLength) + 100*int(n.stat.NumChildren) }
+
+// maxEagerCost is the largest cost of a znode that is read ahead. Larger ones wait until a visit needs the first of them.
+const maxEagerCost = 16 << 10
+
+type walker struct {
+	*Conn
+	skip     func(path string) bool
+	deferred []*walkEntry
 }
 
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
@@ -24,8 +39,14 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	if c.isSystemPath(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
-	read := func(batch []*treewalk.Entry[visitedZnode]) error { return c.fetch(ctx, batch, skip) }
-	return treewalk.Walk(&treewalk.Entry[visitedZnode]{Path: root}, readBatch, read, func(e *treewalk.Entry[visitedZnode]) error {
+	w := &walker{Conn: c, skip: skip}
+	read := func(batch []*walkEntry) error { return w.readMetadata(ctx, batch) }
+	return treewalk.Walk(&walkEntry{Path: root}, readBatch, read, func(e *walkEntry) error {
+		if e.Value.deferred {
+			if err := w.readDeferred(ctx); err != nil {
+				return err
+			}
+		}
 		switch {
 		case !e.Value.deleted:
 			return visit(e.Value.Node, e.Value.stat)
@@ -36,60 +57,114 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	})
 }
 
-func (c *Conn) fetch(ctx context.Context, batch []*treewalk.Entry[visitedZnode], skip func(string) bool) error {
-	paths := make([]string, len(batch))
-	for i, e := range batch {
-		paths[i] = e.Path
+// readMetadata reads the ACLs and kinds of znodes, and then the content of those that are small.
+func (w *walker) readMetadata(ctx context.Context, batch []*walkEntry) error {
+	var requests []wire.Request
+	for _, e := range batch {
+		if !w.serverIsKeeper { // see readContent
+			requests = append(requests, &wire.GetACL{Path: e.Path})
+		}
+		if w.serverIsTroupe {
+			requests = append(requests, &wire.GetNodeKind{Path: e.Path})
+		}
 	}
-	states, err := c.readZnodes(ctx, paths)
+	replies, err := w.read(ctx, requests)
 	if err != nil {
 		return err
 	}
-	var requests []wire.Request
-	var of []*treewalk.Entry[visitedZnode]
+	var small []*walkEntry
+	each := len(replies) / len(batch)
 	for i, e := range batch {
-		s, n := &states[i], &e.Value
-		n.Path, n.deleted = e.Path, s.code == wire.NoNode
-		if n.deleted {
+		e.Value = &visitedZnode{Node: Node{Path: e.Path}}
+		for _, r := range replies[i*each : (i+1)*each] {
+			if err := w.take(e, r); err != nil {
+				return err
+			}
+		}
+		e.Value.deferred = e.Value.cost() > maxEagerCost
+		if e.Value.deferred {
+			w.deferred = append(w.deferred, e)
+		} else {
+			small = append(small, e)
+		}
+	}
+	return w.readContent(ctx, small)
+}
+
+// readDeferred reads the content of the next large znodes, at least of one.
+func (w *walker) readDeferred(ctx context.Context) error {
+	slices.SortFunc(w.deferred, func(a, b *walkEntry) int { return ComparePaths(a.Path, b.Path) })
+	n := 0
+	for cost := 0; n < len(w.deferred) && cost < 4*batchBytes; n++ {
+		w.deferred[n].Value.deferred = false
+		cost += w.deferred[n].Value.cost()
+	}
+	err := w.readContent(ctx, w.deferred[:n])
+	w.deferred = slices.Delete(w.deferred, 0, n)
+	return err
+}
+
+// readContent reads the data and the children of znodes.
+func (w *walker) readContent(ctx context.Context, batch []*walkEntry) error {
+	var requests []wire.Request
+	var of []*walkEntry
+	for _, e := range batch {
+		if e.Value.deleted {
 			continue
 		}
-		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, isPasswordMasked) {
-			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. "+
-				"Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
+		requests, of = append(requests, &wire.GetData{Path: e.Path}), append(of, e)
+		if w.serverIsKeeper { // a migration compares Stats to find changes, so the Stat must be read before the ACL
+			requests, of = append(requests, &wire.GetACL{Path: e.Path}), append(of, e)
 		}
-		n.Data, n.ACL, n.stat = s.data, s.acl, s.stat
-		n.Version, n.Aversion, n.NextSequence = s.stat.Version, s.stat.Aversion, c.nextSequence(s.stat)
-		if s.stat.EphemeralOwner != 0 {
-			n.Kind = wire.Ephemeral
-		} else if c.serverIsTroupe {
-			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
-		}
-		if s.stat.NumChildren > 0 || c.serverIsKeeper { // some releases of Keeper miscount children
+		if e.Value.stat.NumChildren > 0 || w.serverIsKeeper { // some releases of Keeper miscount children
 			requests, of = append(requests, &wire.GetChildren{Path: e.Path}), append(of, e)
 		}
 	}
-	replies, err := c.read(ctx, requests)
-	if err != nil {
-		return err
+	replies, err := w.read(ctx, requests)
+	for i := 0; err == nil && i < len(of); i++ {
+		if acl, ok := keeperACL(replies[i]); ok && requests[i].Op() == wire.OpGetACL {
+			replies[i] = reply{body: &wire.ACLReply{ACL: acl.ACL, Stat: of[i].Value.stat}}
+		}
+		err = w.take(of[i], replies[i])
 	}
-	for i, e := range of {
-		switch body := replies[i].body.(type) {
-		case *wire.NodeKindReply:
-			e.Value.Kind, e.Value.TTL = body.Kind, body.TTL
-		case *wire.NamesReply:
-			slices.Sort(body.Names)
-			e.Value.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
-			for _, name := range body.Names {
-				if path := ChildPath(e.Path, name); !c.isSystemPath(path) && (skip == nil || !skip(path)) {
-					e.AddChild(name)
-				}
-			}
-		default:
-			e.Value.deleted = true
-			if replies[i].code != wire.NoNode {
-				return fmt.Errorf("read %s: %w", QuotePath(e.Path), replies[i].code)
+	return err
+}
+
+// take adds what a reply says to its znode.
+func (w *walker) take(e *walkEntry, r reply) error {
+	n := e.Value
+	switch body := r.body.(type) {
+	case *wire.ACLReply:
+		n.ACL, n.stat = body.ACL, body.Stat
+		if slices.ContainsFunc(n.ACL, isPasswordMasked) {
+			r.code = wire.NoAuth
+		}
+	case *wire.NodeKindReply:
+		n.Kind, n.TTL = body.Kind, body.TTL
+	case *wire.DataReply:
+		n.Data, n.stat = body.Data, body.Stat
+		n.Version, n.Aversion, n.NextSequence = n.stat.Version, n.stat.Aversion, w.nextSequence(n.stat)
+		if n.stat.EphemeralOwner != 0 {
+			n.Kind, n.TTL = wire.Ephemeral, 0
+		}
+	case *wire.NamesReply:
+		slices.Sort(body.Names)
+		n.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
+		for _, name := range body.Names {
+			if path := ChildPath(e.Path, name); !n.deleted && !w.isSystemPath(path) && (w.skip == nil || !w.skip(path)) {
+				e.AddChild(name)
 			}
 		}
+	}
+	switch r.code {
+	case wire.OK:
+	case wire.NoNode:
+		n.deleted = true
+	case wire.NoAuth:
+		return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. "+
+			"Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
+	default:
+		return fmt.Errorf("read %s: %w", QuotePath(e.Path), r.code)
 	}
 	return nil
 }

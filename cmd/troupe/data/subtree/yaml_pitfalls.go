@@ -9,14 +9,6 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// countTokens returns an upper bound of the number of values in a YAML text.
-func countTokens(text string) (n int) {
-	for _, separator := range []string{",", ": ", ":\n", "- ", "-\n", "[", "{", "?"} {
-		n += strings.Count(text, separator)
-	}
-	return n
-}
-
 var aliasName = regexp.MustCompile(`\*([-\w]+)`)
 
 // decoderWithAnchors returns a decoder for a chunk that knows the anchors of earlier chunks, and the difference between
@@ -80,8 +72,7 @@ func (r *reader) checkLiteral(fields *yaml.Node, lines []string) error {
 			line = key.Line
 		}
 		text := lines[min(line-r.offset, len(lines))-1]
-		hasComment := strings.Contains(text, " #") || strings.Contains(text, "\t#") || value.LineComment != ""
-		if hasComment && fields.Style&yaml.FlowStyle == 0 {
+		if fields.Style&yaml.FlowStyle == 0 && (strings.Contains(text, " #") || strings.Contains(text, "\t#") || value.LineComment != "") {
 			return r.errorf(key, "YAML takes the # and the text after it for a comment, and would drop them from the data: %s. "+
 				"If it is a comment, move it to a line of its own", remedy)
 		}

@@ -195,7 +195,8 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 	if err != nil {
 		return nil, err
 	}
-	plan, err := subtree.NewPlan(ctx, troupe, slices.Clone(t.nodes), subtree.Options{Overwrite: true, ExactSequenceCounters: true, Progress: meter})
+	nodes := subtree.NodesOf(slices.Clone(t.nodes))
+	plan, err := subtree.NewPlan(ctx, troupe, nodes, subtree.Options{Overwrite: true, ExactSequenceCounters: true, Progress: meter})
 	if err != nil {
 		return nil, err
 	}
