@@ -17,7 +17,7 @@ import (
 	"troupe/persistence/internal/ldb"
 )
 
-// directory is a LevelDB storage that never changes the disk. It reads the server's tables in place, and keeps all
+// directory is a LevelDB storage that never changes the disk. It reads the server's tables and journals in place, and keeps all
 // other files, including new ones, in memory.
 type directory struct {
 	path string
@@ -32,15 +32,16 @@ type directory struct {
 
 // content is a file of a directory: either bytes in memory, or a reference to the file on disk.
 type content struct {
-	bytes  []byte
-	onDisk bool
+	bytes   []byte
+	onDisk  bool
+	journal *frozenJournal // set for a journal on disk
 }
 
 func (v *View) newDirectory(path string) *directory {
 	return &directory{path: path, view: v, files: make(map[storage.FileDesc]*content)}
 }
 
-// readDirectory copies a LevelDB directory's mutable files (manifest and journals) into memory. It reads the manifest
+// readDirectory copies a LevelDB directory's manifest into memory, and notes where its journals end. It reads the manifest
 // before it lists the files, so tables that the server adds in between are ignored.
 func (v *View) readDirectory(path string) (*directory, error) {
 	d := v.newDirectory(path)
@@ -76,7 +77,15 @@ func (v *View) readDirectory(path string) (*directory, error) {
 }
 
 func (d *directory) read(fd storage.FileDesc) error {
-	b, err := os.ReadFile(filepath.Join(d.path, fd.String()))
+	path := filepath.Join(d.path, fd.String())
+	if fd.Type == storage.TypeJournal {
+		j, err := freezeJournal(path)
+		if err == nil {
+			d.files[fd] = &content{onDisk: true, journal: j}
+		}
+		return err
+	}
+	b, err := os.ReadFile(path)
 	if err == nil {
 		d.files[fd] = &content{bytes: b}
 	}
@@ -144,6 +153,8 @@ func (d *directory) Open(fd storage.FileDesc) (storage.Reader, error) {
 	switch {
 	case c == nil:
 		return nil, &fs.PathError{Op: "open", Path: filepath.Join(d.path, fd.String()), Err: fs.ErrNotExist}
+	case c.journal != nil:
+		return c.journal.open()
 	case c.onDisk:
 		return os.Open(filepath.Join(d.path, fd.String()))
 	}

@@ -4,8 +4,8 @@
 //	view := unlocked.New()
 //	persistence.Open(dataDir, dataLogDir, view.Options())
 //
-// The server may write meanwhile. Files that can change (journals and manifests) are read into memory when a
-// directory is opened. Tables never change, and are read in place. If the server removes a file in between,
+// The server may write meanwhile. Manifests are read into memory when a directory is opened. Journals only grow, and are
+// read in place up to where they ended then. Tables never change. If the server removes a file in between,
 // opening or reading fails as if the data were damaged. So try again a few times, each time with a new View,
 // before you report damage.
 package unlocked

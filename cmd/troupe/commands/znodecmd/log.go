@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,7 @@ import (
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/history"
+	"troupe/cmd/troupe/server/goruntime"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
@@ -168,6 +170,9 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFl
 }
 
 func readHistory(cmd *cobra.Command, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
+	ctx, cancel := context.WithCancel(cmd.Context())
+	defer cancel()
+	go goruntime.TuneGC(ctx, new(atomic.Bool)) // as little garbage as in a starting server, whose machine this may be
 	if !sharedflags.IsBackup(dirs[0]) {
 		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
 	}

@@ -3,7 +3,6 @@
 package backup
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -143,18 +142,32 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 	}
 }
 
-// Replay passes each transaction to the callback once, together with the tree as it was before the transaction.
+// treeReplayer replays a backup on a tree, and notes the transactions that succeed.
+type treeReplayer struct {
+	*znode.Restorer
+	at        wire.Zxid
+	succeeded []wire.Zxid
+}
+
+func (p *treeReplayer) BeginSnapshot(at wire.Zxid) {
+	p.Restorer, p.at = znode.NewRestorer(func(wire.SessionID) []byte { return nil }), at
+}
+func (p *treeReplayer) AddZnode(path string, z *schema.Znode) { p.Insert(path, z) }
+func (p *treeReplayer) AddSession(id wire.SessionID)          { p.OpenSession(id, 1) }
+
+func (p *treeReplayer) Apply(r *schema.Record) {
+	tree := p.TreeAt(p.at)
+	txn, out := znode.Evaluate(tree, r)
+	tree.ApplyTxn(r, &txn, nil)
+	if p.at = r.Zxid; out.Err == wire.OK {
+		p.succeeded = append(p.succeeded, r.Zxid)
+	}
+}
+
 func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
-	var seen []wire.Zxid
-	gaps, err := (&Store{storage: dirStorage("testdata/format2")}).Replay(func(tree *znode.Tree, r *schema.Record) error {
-		txn, out := znode.Evaluate(tree, r)
-		if out.Err != wire.OK {
-			return errors.New("a transaction that succeeded on the server fails")
-		}
-		tree.ApplyTxn(r, &txn, nil)
-		seen = append(seen, r.Zxid)
-		return nil
-	})
+	replayer := new(treeReplayer)
+	gaps, err := (&Store{storage: dirStorage("testdata/format2")}).Replay(replayer)
+	seen := replayer.succeeded
 	if err != nil || gaps != nil || len(seen) != 3 || seen[0] != 10 {
 		t.Errorf("got zxids %v, gaps %v, %v, want three from 0xa and no gap", seen, gaps, err)
 	}

@@ -17,11 +17,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/data/tree/znode"
 	"troupe/persistence/wal"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // fakeServer starts a fake admin server with the sample backup's data, and returns its configuration. If logged is
@@ -189,11 +187,7 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 		if err := corruptFile(filepath.Join(dir, c.harm)); err != nil {
 			t.Fatal(err)
 		}
-		gaps, err := (&Store{storage: dirStorage(dir)}).Replay(func(tree *znode.Tree, r *schema.Record) error {
-			txn, _ := znode.Evaluate(tree, r)
-			tree.ApplyTxn(r, &txn, nil)
-			return nil
-		})
+		gaps, err := (&Store{storage: dirStorage(dir)}).Replay(new(treeReplayer))
 		got := ""
 		for _, g := range gaps {
 			got += g.AfterZxid + "-" + g.BeforeZxid

@@ -129,7 +129,7 @@ func (x *subtreeExtraction) replay(s *Store, m *Manifest, from Zxid) error {
 	}
 	x.tree, x.Time = restorer.TreeAt(wire.Zxid(base.Zxid)), base.lastWriteTime()
 	for {
-		_, harm, err := m.replayFrom(s, base, x.tree, func(_ *znode.Tree, r *schema.Record) error { return x.step(r) })
+		_, harm, err := m.replayFrom(s, base, x.step)
 		at := Zxid(x.tree.AppliedZxid())
 		if err != nil || harm != nil && at < from {
 			return errors.Join(err, harm)

@@ -3,7 +3,6 @@ package backup
 import (
 	"errors"
 
-	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/cmdutil/progress"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -16,10 +15,18 @@ type LogGap struct {
 	Reason     string `json:"why,omitempty"` // the damage that caused the gap; "" if this part of the log was never copied
 }
 
-// Replay passes every transaction of the backup to the callback, in order, together with the tree as it was before. The
-// callback must apply the transaction to the tree. After a gap or a damaged file, Replay continues with the next
-// snapshot. It covers the timeline that a restore would choose, and those before it.
-func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGap, err error) {
+// Replayer receives a backup's snapshots and transactions.
+type Replayer interface {
+	// BeginSnapshot replaces the tree with an empty one. The znodes and sessions as of the zxid follow, parents first.
+	BeginSnapshot(at wire.Zxid)
+	AddZnode(path string, z *schema.Znode)
+	AddSession(id wire.SessionID)
+	Apply(r *schema.Record)
+}
+
+// Replay passes the first snapshot and every transaction of the backup on, in order. After a gap or a damaged file, it
+// continues with the next snapshot. It covers the timeline that a restore would choose, and those before it.
+func (s *Store) Replay(to Replayer) (gaps []LogGap, err error) {
 	lines, _, err := s.restorableTimelines()
 	if err != nil {
 		return nil, err
@@ -46,7 +53,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGa
 		}
 		reached = l.m.Zxid
 		unread = ""
-		more, err := l.dir.replayTimeline(do)
+		more, err := l.dir.replayTimeline(to)
 		if err != nil {
 			return nil, err
 		}
@@ -55,7 +62,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []LogGa
 	return gaps, nil
 }
 
-func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps []LogGap, err error) {
+func (s *Store) replayTimeline(to Replayer) (gaps []LogGap, err error) {
 	m, err := read(s)
 	if err != nil {
 		return nil, err
@@ -77,7 +84,8 @@ func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps
 		if begun && at >= snapshot.Zxid {
 			continue // the replay of the logs has already reached this snapshot's zxid
 		}
-		r, err := snapshot.load(s)
+		to.BeginSnapshot(wire.Zxid(snapshot.Zxid))
+		err := snapshot.loadInto(s, &snapshotScanner{do: to.AddZnode, session: to.AddSession})
 		if errors.Is(err, errDamaged) {
 			harm = err
 			continue
@@ -89,7 +97,7 @@ func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps
 		if snapshot.Zxid > at {
 			gap(snapshot.Zxid)
 		}
-		at, harm, err = m.replayFrom(s, snapshot, r.TreeAt(wire.Zxid(snapshot.Zxid)), do)
+		at, harm, err = m.replayFrom(s, snapshot, func(r *schema.Record) error { to.Apply(r); return nil })
 		if err != nil {
 			return nil, err
 		}
@@ -105,16 +113,20 @@ func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps
 
 // replayFrom passes the transactions after snapshot s to the callback, up to a gap or a damaged file. It returns the
 // last zxid reached and, separately from other errors, the error of the damaged file.
-func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do func(*znode.Tree, *schema.Record) error) (at Zxid, harm, err error) {
+func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, do func(*schema.Record) error) (at Zxid, harm, err error) {
 	end, _ := m.contiguousEnd(s)
+	at = s.Zxid
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if !l.overlaps(Zxid(tree.AppliedZxid()), end) {
+		if !l.overlaps(at, end) {
 			continue
 		}
-		err := l.forEachRecord(dir, tree.AppliedZxid(), func(r *schema.Record) error { return do(tree, r) })
+		err := l.forEachRecord(dir, wire.Zxid(at), func(r *schema.Record) error {
+			at = Zxid(r.Zxid)
+			return do(r)
+		})
 		if errors.Is(err, errDamaged) {
-			return Zxid(tree.AppliedZxid()), err, nil
+			return at, err, nil
 		}
 		if err != nil {
 			return 0, nil, err

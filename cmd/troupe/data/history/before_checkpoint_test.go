@@ -13,16 +13,40 @@ import (
 
 // scanBoth returns the history of requests with the zxids 1, 2 and so on: replayed, and from before a checkpoint.
 func scanBoth(q Query, requests ...wire.Request) (replayed, inferred *History) {
+	var records []*schema.Record
 	tree := znode.New()
-	scan := func() *History {
-		s := newScan(q)
-		s.tree, s.committed = tree, wire.Zxid(len(requests))
-		for i, request := range requests {
-			s.record(&schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.MaxClusterVersion, Op: request.Op(), Request: request})
-		}
-		return s.history
+	for i, request := range requests {
+		records = append(records, &schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.MaxClusterVersion, Op: request.Op(), Request: request})
+		applyTo(tree, records[i])
 	}
-	return scan(), scan()
+	return scanOn(znode.New(), q, records).history, scanOn(tree, q, records).history
+}
+
+func applyTo(tree *znode.Tree, r *schema.Record) {
+	txn, _ := znode.Evaluate(tree, r)
+	tree.ApplyTxn(r, &txn, nil)
+}
+
+// scanOn reads a log as ReadDataDir does, with a tree as its checkpoint.
+func scanOn(checkpoint *znode.Tree, q Query, records []*schema.Record) *logScan {
+	d := newDetails(q, checkpoint.AppliedZxid())
+	for _, r := range records {
+		d.addRecord(r)
+	}
+	return scanWith(d, checkpoint, q, records)
+}
+
+func scanWith(d *details, checkpoint *znode.Tree, q Query, records []*schema.Record) *logScan {
+	s := newScan(q)
+	s.tree, s.committed = newCompactTree(d, checkpoint.AppliedZxid()), records[len(records)-1].Zxid
+	for path, z := range checkpoint.All() {
+		s.tree.load(path, z)
+	}
+	checkpoint.Sessions(func(id wire.SessionID, _ schema.Session, _ int) { s.tree.sessions[id] = struct{}{} })
+	for _, r := range records {
+		s.record(r)
+	}
+	return s
 }
 
 func createOf(path, data string, mode wire.CreateMode) wire.Request {
@@ -88,9 +112,7 @@ func TestLog_ShowsTheValuesAndSequentialNamesOfARangeBeforeTheCheckpoint(t *test
 }
 
 func TestPrint_SaysThatARangeBeginsBeforeTheLog(t *testing.T) {
-	s := newScan(Query{Path: "/", FromZxid: 4})
-	s.tree = znode.New()
-	s.record(&schema.Record{Zxid: 5, Op: wire.OpCloseSession})
+	s := scanOn(znode.New(), Query{Path: "/", FromZxid: 4}, []*schema.Record{{Zxid: 5, Op: wire.OpCloseSession}})
 	var out strings.Builder
 	if err := s.history.Print(&out); err != nil || !strings.Contains(out.String(), "The log begins at 0x5") {
 		t.Errorf("got %v and %q, want the log's first zxid", err, out.String())

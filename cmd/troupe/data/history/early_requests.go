@@ -45,11 +45,7 @@ func newEarlyRequests(root string, target wire.Zxid, tree *znode.Tree) *earlyReq
 }
 
 func (e *earlyRequests) add(r *schema.Record) {
-	ops := []wire.Request{r.Request}
-	if m, ok := r.Request.(*wire.Multi); ok {
-		ops = m.Ops
-	}
-	for _, op := range ops {
+	for _, op := range operations(r) {
 		path, writes := changedPath(op)
 		_, reaps := op.(*wire.DeleteContainer)
 		_, recursive := op.(*wire.RemoveRecursive)

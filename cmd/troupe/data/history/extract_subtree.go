@@ -36,8 +36,10 @@ type RecoveredSubtree struct {
 
 // ExtractSubtree reads a subtree, as it was at a recovery target, from a server's data directories.
 func ExtractSubtree(dataDir, dataLogDir string, q UndoQuery) (result *RecoveredSubtree, err error) {
-	err = withServerLog(dataDir, dataLogDir, q.Path, func(log *serverLog) (err error) {
-		result, err = log.extract(q)
+	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) (err error) {
+		if err = log.loadTree(q.Path); err == nil {
+			result, err = log.extract(q)
+		}
 		return err
 	})
 	if err == nil && len(result.Nodes) == 0 && len(result.Unproven) == 0 && result.History.Fork == nil {

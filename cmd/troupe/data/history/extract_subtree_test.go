@@ -7,12 +7,13 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/data/backup"
+	"troupe/wire"
 	"troupe/wire/schema"
 )
 
 // emptyLog is the log of a copy of imported data, which has only a checkpoint.
 func emptyLog() *serverLog {
-	return &serverLog{tree: znode.New(), trimmed: 5, committed: 5, isSetAside: true, scan: func(func(*schema.Record) error) error { return nil }}
+	return &serverLog{tree: znode.New(), trimmed: 5, committed: 5, isSetAside: true, scanFrom: func(wire.Zxid, func(*schema.Record) error) error { return nil }}
 }
 
 func queryAt(target backup.RecoveryTarget) UndoQuery {

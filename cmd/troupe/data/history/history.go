@@ -82,6 +82,15 @@ func (q Query) hasTime(t time.Time) bool {
 	return !t.Before(q.Since) && (q.Until.IsZero() || !t.After(q.Until))
 }
 
+// hasRecord reports whether a record is within the query's zxids and times.
+func (q Query) hasRecord(r *schema.Record) bool {
+	return q.hasZxid(r.Zxid) && q.hasTime(time.UnixMilli(r.Time))
+}
+
+func (q Query) showsValues(r *schema.Record, path string) bool {
+	return q.IncludeValues && q.hasPath(path) && q.hasRecord(r)
+}
+
 func (q Query) hasPath(path string) bool {
 	if path == q.Path {
 		return true

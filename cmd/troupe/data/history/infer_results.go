@@ -29,10 +29,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 		delete(j.ephemeralsBySession, r.Session)
 		return list
 	}
-	ops := []wire.Request{r.Request}
-	if m, ok := r.Request.(*wire.Multi); ok {
-		ops = m.Ops
-	}
+	ops := operations(r)
 	names := j.names.of(r.Zxid, ops)
 	for _, op := range ops {
 		path, changes := changedPath(op)

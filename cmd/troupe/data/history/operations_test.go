@@ -84,17 +84,16 @@ func TestLog_ListsEveryZnodeThatAWriteChanges(t *testing.T) {
 			last.Session = 0 // the leader's own
 		}
 		scan := func(tree *znode.Tree, records []*schema.Record) []Change {
-			s := newScan(Query{Path: "/", Recursive: true})
-			s.tree = tree
-			for _, r := range records {
-				s.record(r)
-			}
+			s := scanOn(tree, Query{Path: "/", Recursive: true}, records)
 			return slices.DeleteFunc(s.history.Changes, func(c Change) bool { return c.Zxid != last.Zxid.String() })
 		}
 		tree := znode.New()
-		scan(tree, records[:len(records)-1])
+		for _, r := range records[:len(records)-1] {
+			applyTo(tree, r)
+		}
 		before := contents(tree)
 		replayed := scan(tree, []*schema.Record{last})
+		applyTo(tree, last)
 		after := contents(tree)
 		inferred := scan(tree, records) // the tree is now a checkpoint that has them all
 

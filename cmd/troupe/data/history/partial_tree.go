@@ -4,12 +4,13 @@ import (
 	"strconv"
 	"strings"
 
+	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
 
-// neededZnodes selects the part of a checkpoint on which the later records have the same results as on all of it. The
-// command runs beside a server, often during an incident, so it must not need that server's memory again.
+// neededZnodes selects the part of a checkpoint on which the later records have the same results as on all of it. A
+// restore runs beside a server, often during an incident, so it must not need that server's memory again.
 type neededZnodes struct {
 	paths    map[string]bool // the znodes that records name, and their ancestors
 	subtrees map[string]bool // the roots of the subtrees that are needed whole
@@ -39,14 +40,7 @@ func (n *neededZnodes) addSubtree(root string) {
 
 // addRecord notes what the evaluation of a record reads.
 func (n *neededZnodes) addRecord(r *schema.Record) {
-	ops := []wire.Request{r.Request}
-	if multi, ok := r.Request.(*wire.Multi); ok {
-		ops = multi.Ops
-	}
-	for _, op := range ops {
-		if op == nil {
-			continue
-		}
+	for _, op := range operations(r) {
 		path := wire.PathOf(op)
 		if !strings.HasPrefix(path, "/") {
 			continue
@@ -99,4 +93,18 @@ func (n *neededZnodes) includes(path string, z *schema.Znode) bool {
 func (n *neededZnodes) isAheadOfCounter(parent, path string) bool {
 	number, err := strconv.ParseInt(path[max(len(path)-len(unknownSequence), 0):], 10, 32)
 	return err == nil && int32(number) >= n.counters[parent]
+}
+
+// loadTree sets l.tree. Of a checkpoint, it loads only what the subtree at root and the later records need.
+func (l *serverLog) loadTree(root string) error {
+	if l.tree = znode.New(); l.trimmed == 0 {
+		return nil
+	}
+	needed, loader := newNeededZnodes(root), znode.NewLoader()
+	if err := l.scanFrom(l.start+1, func(r *schema.Record) error { needed.addRecord(r); return nil }); err != nil {
+		return err
+	}
+	err := l.loadCheckpoint(func(path string, z *schema.Znode) bool { return !needed.includes(path, z) || loader.AddNode(path, z) }, loader.AddSession)
+	l.tree = loader.Tree(l.start, l.state.ClusterVersion())
+	return err
 }

@@ -1,49 +1,75 @@
 package history
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
 	"iter"
+	"maps"
 	"math"
-	"os"
-	"path/filepath"
 	"time"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/subtree"
-	"troupe/persistence"
-	"troupe/persistence/metadata"
-	"troupe/persistence/snapshot"
-	"troupe/persistence/unlocked"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
 
-// maxReadAttempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
-const maxReadAttempts = 5
-
-// ReadBackup reads the changes that match a query from a backup.
+// ReadBackup reads the changes that match a query from a backup. It reads the backup a second time if a record turns out to
+// need details of earlier znodes.
 func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
-	s := newScan(q)
-	s.committed = math.MaxInt64
-	s.history.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
-		s.tree, s.previous = t, t.AppliedZxid()
-		r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
-		s.record(r)
-		return nil
-	})
-	return s.history, err
+	d, maxRecords := newDetails(q, 0), math.MaxInt
+	for {
+		replay := &backupReplay{logScan: newScan(q), details: d, maxRecords: maxRecords}
+		replay.committed, d.grew = math.MaxInt64, false
+		if replay.history.Gaps, err = store.Replay(replay); err != nil || !d.grew {
+			return replay.history, err
+		}
+		maxRecords = replay.records // what a continuous backup adds meanwhile could need yet another reading
+	}
+}
+
+// backupReplay implements backup.Replayer.
+type backupReplay struct {
+	*logScan
+	details             *details
+	records, maxRecords int
+}
+
+func (b *backupReplay) BeginSnapshot(at wire.Zxid) {
+	b.tree, b.previous = newCompactTree(b.details, at), at
+}
+
+func (b *backupReplay) AddZnode(path string, z *schema.Znode) { b.tree.load(path, z) }
+func (b *backupReplay) AddSession(id wire.SessionID)          { b.tree.sessions[id] = struct{}{} }
+
+func (b *backupReplay) Apply(r *schema.Record) {
+	if b.records == b.maxRecords {
+		return
+	}
+	b.records++
+	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
+	if b.details.addRecord(r); !b.details.grew {
+		b.record(r)
+	}
 }
 
 // ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
 func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
-	err = withServerLog(dataDir, dataLogDir, q.Path, func(log *serverLog) error {
+	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) error {
+		d := newDetails(q, log.start)
+		if err := log.scan(func(r *schema.Record) error { d.addRecord(r); return nil }); err != nil {
+			return err
+		}
 		s := newScan(q)
-		s.tree, s.committed, s.history.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
-		h, s.history.ReplayableFrom = s.history, log.tree.AppliedZxid()
+		s.tree, s.committed = newCompactTree(d, log.start), log.committed
+		if log.trimmed != 0 {
+			err := log.loadCheckpoint(func(path string, z *schema.Znode) bool { s.tree.load(path, z); return true },
+				func(id wire.SessionID, _ schema.Session) { s.tree.sessions[id] = struct{}{} })
+			if err != nil {
+				return err
+			}
+		}
+		h = s.history
+		h.ReachesFirstTxn, h.ReplayableFrom = log.trimmed == 0, log.start
 		window := newUndoWindow(q.SnapCount)
 		if !log.isSetAside { // no checkpoint will change those files
 			h.undoWindow = window
@@ -59,119 +85,13 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 	return h, err
 }
 
-// serverLog is the WAL of a server, with the earliest tree on which it can be replayed.
-type serverLog struct {
-	tree               *znode.Tree // empty if the log is complete, and otherwise the last checkpoint
-	trimmed, committed wire.Zxid
-	isSetAside         bool // no server uses the files any more
-	scan               func(each func(*schema.Record) error) error
-}
-
-// withServerLog opens a server's files, and calls use. It tries again if the running server removes a file meanwhile.
-// Of a checkpoint, it loads only what the subtree at root and the later records need.
-func withServerLog(dataDir, dataLogDir, root string, use func(*serverLog) error) (err error) {
-	isSetAside := false
-	if backup.HasServerFiles(dataDir) {
-		isSetAside = filepath.Base(dataDir) != metadata.DirName
-		parent, state, log, err := backup.SymlinkDataDirs(dataDir, dataLogDir)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
-		dataDir, dataLogDir = state, log
-	}
-	for range maxReadAttempts {
-		err = openServerLog(dataDir, dataLogDir, root, isSetAside, use)
-		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
-	return err
-}
-
-func openServerLog(dataDir, dataLogDir, root string, isSetAside bool, use func(*serverLog) error) (err error) {
-	o := unlocked.New().Options()
-	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
-	if err != nil {
-		return err
-	}
-	if !standing.HasData {
-		return fmt.Errorf("there is no server data in %s", dataDir)
-	}
-	state, log, _, err := persistence.Open(dataDir, dataLogDir, o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	l := &serverLog{tree: znode.New(), trimmed: log.TrimmedZxid(), committed: log.CommittedZxid(), isSetAside: isSetAside}
-	if log.ClusterID() == "" {
-		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
-	}
-	if err := log.CheckSnapshotZxid(snapshotZxid(state)); err != nil {
-		return err
-	}
-	scanFrom := func(first wire.Zxid, each func(*schema.Record) error) error {
-		return log.Scan(first, func(e schema.Entry) error {
-			r, err := logreplay.DecodeRecord(e)
-			if err != nil {
-				return err
-			}
-			r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
-			return each(r)
-		})
-	}
-	l.scan = func(each func(*schema.Record) error) error { return scanFrom(0, each) }
-	if l.trimmed != 0 {
-		needed := newNeededZnodes(root)
-		if err := scanFrom(snapshotZxid(state)+1, func(r *schema.Record) error { needed.addRecord(r); return nil }); err != nil {
-			return err
-		}
-		if l.tree, err = loadSnapshotTree(state, needed); err != nil {
-			return err
-		}
-	}
-	return use(l)
-}
-
-func snapshotZxid(s *snapshot.Snapshot) wire.Zxid {
-	z, _ := s.ZxidAndDigest()
-	return z
-}
-
-// loadSnapshotTree builds the needed part of the tree of the last checkpoint.
-func loadSnapshotTree(state *snapshot.Snapshot, needed *neededZnodes) (*znode.Tree, error) {
-	l := znode.NewLoader()
-	sessions := make(map[wire.SessionID]*schema.Session)
-	err := state.Load(func(path string, value []byte) error {
-		z, err := schema.UnpackZnode(value)
-		if err == nil && needed.includes(path, z) && !l.AddNode(path, z) {
-			err = errors.New("the znode's parent is missing from the checkpoint")
-		}
-		if err != nil {
-			return fmt.Errorf("%w: cannot load the znode %q from the checkpoint: %w", persistence.ErrDamaged, path, err)
-		}
-		return nil
-	}, func(id int64, value []byte) (err error) {
-		sessions[wire.SessionID(id)], err = schema.UnpackSession(value)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	for id, s := range sessions {
-		l.AddSession(id, *s)
-	}
-	return l.Tree(snapshotZxid(state), state.ClusterVersion()), nil
-}
-
 // logScan collects the matching changes while it replays a log.
 type logScan struct {
 	Query
 	inferrer  inferrer
 	history   *History
-	tree      *znode.Tree
+	tree      *compactTree
 	committed wire.Zxid
-	events    []znode.Event
 	previous  wire.Zxid // zxid of the preceding record
 	deletions deletions
 }
@@ -180,8 +100,9 @@ func newScan(q Query) *logScan {
 	s := &logScan{Query: q, history: &History{Path: q.Path, Changes: []Change{}, hasTimeRange: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
 	s.history.hasZxidRange = q.FromZxid != 0 || q.ToZxid != 0
 	s.deletions.open = make(map[string]*deleteSeries)
-	s.inferrer = inferrer{Query: s.subtreeQuery(), node: s.node, ephemeralsBySession: make(map[wire.SessionID][]string)}
-	s.inferrer.names.znodes = func() iter.Seq2[string, *schema.Znode] { return s.tree.All() }
+	s.inferrer = inferrer{Query: s.subtreeQuery(), ephemeralsBySession: make(map[wire.SessionID][]string)}
+	s.inferrer.node = func(path string) *schema.Znode { return s.tree.detailed[path] }
+	s.inferrer.names.znodes = func() iter.Seq2[string, *schema.Znode] { return maps.All(s.tree.detailed) }
 	return s
 }
 
@@ -209,7 +130,7 @@ func (s *logScan) record(r *schema.Record) {
 	}
 	s.history.LastZxid = r.Zxid.String()
 	var found []Change
-	if r.Zxid <= s.tree.AppliedZxid() {
+	if r.Zxid <= s.tree.applied {
 		found = s.inferrer.infer(r)
 	} else {
 		txn, out := znode.Evaluate(s.tree, r)
@@ -217,13 +138,13 @@ func (s *logScan) record(r *schema.Record) {
 		for i := range found {
 			z := s.node(found[i].Path)
 			found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral
-			if s.showsValues(&found[i]) {
+			if found[i].Result == "ok" && s.showsValues(r, found[i].Path) {
 				found[i].Old = valueOf(z)
 			}
 		}
-		s.events = s.tree.ApplyTxn(r, &txn, s.events[:0])
+		s.tree.apply(r, &txn)
 		for i := range found {
-			if s.showsValues(&found[i]) {
+			if found[i].Result == "ok" && s.showsValues(r, found[i].Path) {
 				found[i].New = valueOf(s.node(found[i].Path))
 			}
 		}
@@ -234,7 +155,7 @@ func (s *logScan) record(r *schema.Record) {
 		}
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
-		if s.hasTime(c.Time) && s.hasZxid(r.Zxid) && (above || s.hasPath(c.Path)) {
+		if s.hasRecord(r) && (above || s.hasPath(c.Path)) {
 			s.history.Changes = append(s.history.Changes, c)
 		}
 	}
@@ -242,8 +163,4 @@ func (s *logScan) record(r *schema.Record) {
 	if r.Op == wire.OpCloseSession {
 		delete(s.deletions.open, r.Session.String())
 	}
-}
-
-func (s *logScan) showsValues(c *Change) bool {
-	return s.IncludeValues && c.Result == "ok" && s.hasPath(c.Path)
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -125,15 +125,24 @@ func fitsBlock(text string) bool {
 		!strings.Contains(text+"\n", " \n") && !strings.Contains(text+"\n", "\t\n")
 }
 
-// plainScalarPattern matches texts that every YAML parser takes for a string without quotes, unless they match nonStringPattern.
-var (
-	plainScalarPattern = regexp.MustCompile(`^[/A-Za-z_]([-\w./:=@+]*[-\w./=@+])?$`)
-	nonStringPattern   = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
-)
+var nonStrings = []string{"null", "true", "false", "yes", "no", "on", "off", "y", "n"}
+
+// isPlainScalar reports whether every YAML parser takes a text for a string without quotes.
+func isPlainScalar(text string) bool {
+	for i, c := range []byte(text) {
+		mayBegin := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '/' || c == '_'
+		mayFollow := '0' <= c && c <= '9' || strings.IndexByte("-.:=@+", c) >= 0
+		if !mayBegin && (i == 0 || !mayFollow) {
+			return false
+		}
+	}
+	isNonString := slices.ContainsFunc(nonStrings, func(s string) bool { return strings.EqualFold(s, text) })
+	return text != "" && !strings.HasSuffix(text, ":") && !isNonString
+}
 
 func yamlScalar(text string) string {
 	switch {
-	case plainScalarPattern.MatchString(text) && !nonStringPattern.MatchString(text):
+	case isPlainScalar(text):
 		return text
 	case printable(text, "") && strings.ContainsAny(text, `"\`):
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
