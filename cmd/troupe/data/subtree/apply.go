@@ -34,12 +34,12 @@ type applier struct {
 	hasWritten       bool
 	deletedParents   map[string]bool // paths below which nothing can be created, because a client has deleted them
 	conflicts        map[string]bool
-	withTemporaryACL stepTable // znodes created with a temporary ACL that lets the operator create their children
+	withTemporaryACL table[planStep, *planStep] // znodes created with a temporary ACL that lets the operator create their children
 }
 
 // Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
 func (p *Plan) Apply(ctx context.Context) (Result, error) {
-	a := &applier{Plan: p, deletedParents: make(map[string]bool), conflicts: make(map[string]bool), withTemporaryACL: stepTable{spool: p.spool}}
+	a := &applier{Plan: p, deletedParents: make(map[string]bool), conflicts: make(map[string]bool), withTemporaryACL: table[planStep, *planStep]{spool: p.spool}}
 	err := a.run(ctx)
 	a.result.Conflicts = slices.SortedFunc(maps.Keys(a.conflicts), ComparePaths)
 	return a.result, err
@@ -65,8 +65,8 @@ func (a *applier) run(ctx context.Context) (err error) {
 
 // aclSteps returns the ACL changes. Those of znodes that this run has written get their conditions from a new reading,
 // provided that it shows what the run has written.
-func (a *applier) aclSteps(ctx context.Context) (*stepTable, error) {
-	acls, written := &stepTable{spool: a.spool}, &a.withTemporaryACL
+func (a *applier) aclSteps(ctx context.Context) (*table[planStep, *planStep], error) {
+	acls, written := &table[planStep, *planStep]{spool: a.spool}, &a.withTemporaryACL
 	for s := range a.finalACLChanges.all {
 		if !s.followsSetData {
 			acls.add(s)
@@ -104,7 +104,7 @@ func (a *applier) readStates(ctx context.Context, steps []*planStep) ([]state, e
 	return a.conn.readZnodes(ctx, paths)
 }
 
-func (a *applier) write(ctx context.Context, stage string, steps *stepTable) error {
+func (a *applier) write(ctx context.Context, stage string, steps *table[planStep, *planStep]) error {
 	a.opts.Progress.Start(stage, int64(steps.count), "znodes")
 	for batch := range a.multis(steps) {
 		if err := a.commit(ctx, batch); err != nil {
@@ -116,7 +116,7 @@ func (a *applier) write(ctx context.Context, stage string, steps *stepTable) err
 }
 
 // multis groups steps into the batches that are sent as one request.
-func (a *applier) multis(steps *stepTable) iter.Seq[[]*planStep] {
+func (a *applier) multis(steps *table[planStep, *planStep]) iter.Seq[[]*planStep] {
 	return func(yield func([]*planStep) bool) {
 		var window []*planStep
 		read := 0

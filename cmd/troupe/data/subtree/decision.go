@@ -34,7 +34,7 @@ func (p *Plan) decisions() iter.Seq[*Decision] {
 			parts.add(&Decision{Path: exactString(c.Path), Skip: true})
 		}
 	}
-	for _, steps := range []*stepTable{&p.writes, &p.finalACLChanges} {
+	for _, steps := range []*table[planStep, *planStep]{&p.writes, &p.finalACLChanges} {
 		for s := range steps.all {
 			d := Decision{Path: exactString(s.Path), Create: s.kind == createNode, SetData: s.kind == setData, SetACL: s.kind == setACL,
 				FinishACL: s.kind == finishACL, RaiseSequence: s.kind == raiseSequence}

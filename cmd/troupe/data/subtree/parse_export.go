@@ -17,7 +17,6 @@ import (
 
 	"troupe/actors/security/authn"
 	"troupe/wire"
-	"troupe/wire/properties"
 )
 
 const maxErrorLength = 600
@@ -96,19 +95,17 @@ func (r *reader) decode(chunk []byte) (string, error) {
 		i := slices.IndexFunc(bytes.Split(chunk, []byte("\n")), func(line []byte) bool { return !utf8.Valid(line) })
 		return "", &LineError{r.offset + i + 1, "this is not UTF-8: save the file as UTF-8, and write binary data as base64"}
 	}
-	t, err := properties.Decode(chunk)
-	if err != nil {
-		return "", err
-	}
+	text := strings.ReplaceAll(strings.ReplaceAll(string(chunk), "\r\n", "\n"), "\r", "\n")
+	text = strings.TrimSuffix(text, "\x1a") // Ctrl-Z, which some DOS editors append to a file
 	forbidden := func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r <= 0x9f || r == 0x2028 || r == 0x2029 || r == 0xfffe || r == 0xffff
 	}
-	if i := strings.IndexFunc(t.Content, forbidden); i >= 0 {
-		c, _ := utf8.DecodeRuneInString(t.Content[i:])
-		return "", &LineError{r.offset + strings.Count(t.Content[:i], "\n") + 1,
+	if i := strings.IndexFunc(text, forbidden); i >= 0 {
+		c, _ := utf8.DecodeRuneInString(text[i:])
+		return "", &LineError{r.offset + strings.Count(text[:i], "\n") + 1,
 			fmt.Sprintf("control character %U: remove it, or escape it inside double quotes", c)}
 	}
-	return t.Content, nil
+	return text, nil
 }
 
 var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
@@ -181,13 +178,14 @@ func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	case fields.Kind != yaml.MappingNode && !isNull(fields):
 		return r.errorf(key, "the fields of the znode %s, such as acl and data, must be on indented lines below its path", QuotePath(n.Path))
 	}
-	seen := make(map[string]bool)
+	names := make([]string, 0, 8)
+	seen := func(name string) bool { return slices.Contains(names, name) }
 	for pair := range slices.Chunk(fields.Content, 2) {
 		name := pair[0].Value
-		if seen[name] {
+		if seen(name) {
 			return r.errorf(pair[0], "%s is given twice", name)
 		}
-		seen[name] = true
+		names = append(names, name)
 		if err := r.parseField(&n, pair[0], resolveAlias(pair[1])); err != nil {
 			return err
 		}
@@ -195,9 +193,9 @@ func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	switch {
 	case len(n.ACL) == 0:
 		return r.errorf(key, "%s has no acl field: add one, such as 'acl: world:anyone:cdrwa', which gives everybody all permissions", QuotePath(n.Path))
-	case seen["data"] && seen["base64"]:
+	case seen("data") && seen("base64"):
 		return r.errorf(key, "%s has both data and base64 fields: keep only one", QuotePath(n.Path))
-	case seen["ttl"] != (n.Kind == wire.TTL):
+	case seen("ttl") != (n.Kind == wire.TTL):
 		return r.errorf(key, "%s needs both 'kind: ttl' and a ttl field to be a TTL znode: add the missing field, or remove the other", QuotePath(n.Path))
 	}
 	if r.size += int64(len(n.Path)); r.size > maxFileBytes {

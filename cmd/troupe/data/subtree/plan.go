@@ -90,10 +90,10 @@ type Plan struct {
 	approved        Decision // that of Options.Approved for the znode that is being planned
 	changes         table[Change, *Change]
 	counts          map[Action]int
-	writes          stepTable // creates and data writes
-	finalACLChanges stepTable // ACL changes, which run last because a new ACL may forbid creates
-	maxRequest      int       // the size of the largest request that the server accepts; 0 for Keeper, which has no limit
-	needsStaging    bool      // some step is staged
+	writes          table[planStep, *planStep] // creates and data writes
+	finalACLChanges table[planStep, *planStep] // ACL changes, which run last because a new ACL may forbid creates
+	maxRequest      int                        // the size of the largest request that the server accepts; 0 for Keeper, which has no limit
+	needsStaging    bool                       // some step is staged
 }
 
 // NewPlan compares nodes with the server's znodes, and changes nothing. Ancestors that neither side has are planned

@@ -20,7 +20,7 @@ type planPass struct {
 func (p *Plan) compareAll(ctx context.Context, nodes Nodes) error {
 	p.spool, p.root, p.counts = nodes.spool, nodes.root, make(map[Action]int)
 	p.changes.spool, p.writes.spool, p.finalACLChanges.spool = p.spool, p.spool, p.spool
-	counters := &counterTable{spool: p.spool}
+	counters := &table[sequenceCounter, *sequenceCounter]{spool: p.spool}
 	total, err := p.checkPaths(nodes, counters)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (p *Plan) compareAll(ctx context.Context, nodes Nodes) error {
 
 // checkPaths refuses the paths that the server cannot write. It also collects the counters that the names imply, and
 // counts the znodes to compare.
-func (p *Plan) checkPaths(nodes Nodes, counters *counterTable) (total int64, err error) {
+func (p *Plan) checkPaths(nodes Nodes, counters *table[sequenceCounter, *sequenceCounter]) (total int64, err error) {
 	last := ""
 	for n := range nodes.withAncestors {
 		switch {

@@ -30,8 +30,6 @@ type planStep struct {
 	oversized bool
 }
 
-type stepTable = table[planStep, *planStep]
-
 func (s *planStep) staged() bool {
 	return s.kind == createNode && s.children > 0 && needsStaging(s.ACL)
 }

@@ -26,7 +26,7 @@ func (p *Plan) preflight(ctx context.Context) error {
 	var probes []wire.Request
 	var of []*planStep
 	var largest *planStep
-	for _, steps := range []*stepTable{&p.writes, &p.finalACLChanges} {
+	for _, steps := range []*table[planStep, *planStep]{&p.writes, &p.finalACLChanges} {
 		for s := range steps.all {
 			if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
 				largest = s

@@ -11,7 +11,7 @@ const sequenceDigits = 10
 
 // sequenceNumber returns the number at the end of a name that looks sequential.
 func sequenceNumber(path string) (number int32, ok bool) {
-	if len(path) <= sequenceDigits {
+	if !hasSequenceSuffix(path) {
 		return 0, false
 	}
 	n, err := strconv.ParseUint(path[len(path)-sequenceDigits:], 10, 31)
@@ -23,8 +23,6 @@ type sequenceCounter struct {
 	path string
 	next int32
 }
-
-type counterTable = table[sequenceCounter, *sequenceCounter]
 
 // impliedCounter returns the counter that a node's name implies for its parent. Only zero-padded numbers count: others
 // may be times.

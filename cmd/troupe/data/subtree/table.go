@@ -92,19 +92,23 @@ func (t *table[T, R]) takeRun() []byte {
 
 // runReader is a position in a run: after the path of a row, and before the rest of it.
 type runReader struct {
-	in    *bufio.Reader
-	index int
-	path  string
+	in        *bufio.Reader
+	index     int
+	path      string
+	pathBytes []byte
 }
 
-func (r *runReader) readField() ([]byte, error) {
+// readField reads the next field, into buffer if that is large enough.
+func (r *runReader) readField(buffer []byte) ([]byte, error) {
 	length, err := r.in.Peek(4)
 	if err != nil {
 		return nil, err
 	}
-	field := make([]byte, 4+binary.BigEndian.Uint32(length))
+	n := int(binary.BigEndian.Uint32(length))
+	_, _ = r.in.Discard(len(length)) // cannot fail after Peek
+	field := slices.Grow(buffer[:0], n)[:n]
 	_, err = io.ReadFull(r.in, field)
-	return field[4:], err
+	return field, err
 }
 
 // all is an iter.Seq of the rows. The caller checks spool.err afterward.
@@ -120,12 +124,13 @@ func (t *table[T, R]) all(yield func(*T) bool) {
 
 func (t *table[T, R]) merge(yield func(*T) bool) error {
 	var queue []*runReader // the reader of the next row is last
-	advance := func(r *runReader) error {
-		path, err := r.readField()
+	var d wire.Decoder
+	advance := func(r *runReader) (err error) {
+		r.pathBytes, err = r.readField(r.pathBytes)
 		if err == io.EOF {
 			return nil
 		}
-		r.path = string(path)
+		r.path = string(r.pathBytes)
 		queue = slices.Insert(queue, sort.Search(len(queue), func(i int) bool {
 			order := ComparePaths(queue[i].path, r.path)
 			return order < 0 || order == 0 && queue[i].index < r.index
@@ -140,12 +145,13 @@ func (t *table[T, R]) merge(yield func(*T) bool) error {
 	for len(queue) > 0 {
 		r := queue[len(queue)-1]
 		queue = queue[:len(queue)-1]
-		encoded, err := r.readField()
+		encoded, err := r.readField(nil) // the row keeps parts of it
 		if err != nil {
 			return err
 		}
 		next := new(T)
-		R(next).decode(r.path, wire.NewDecoder(encoded))
+		d = *wire.NewDecoder(encoded)
+		R(next).decode(r.path, &d)
 		if !yield(next) {
 			return nil
 		}

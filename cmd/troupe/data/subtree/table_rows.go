@@ -1,21 +1,48 @@
 package subtree
 
-import "troupe/wire"
+import (
+	"slices"
+
+	"troupe/wire"
+)
 
 // exactText reads a string without replacing bytes that are not UTF-8.
 func exactText(d *wire.Decoder) string { return string(d.Buffer()) }
+
+// openACLLength stands for the most common ACL, which all rows then share.
+const openACLLength = -1
+
+func encodeACL(e *wire.Encoder, acl []wire.ACL) {
+	if slices.Equal(acl, wire.OpenACL) {
+		e.Int32(openACLLength)
+		return
+	}
+	e.Int32(int32(len(acl)))
+	for _, a := range acl {
+		e.Int32(int32(a.Perms))
+		e.String(a.ID.Scheme)
+		e.String(a.ID.ID)
+	}
+}
+
+func decodeACL(d *wire.Decoder) []wire.ACL {
+	length := d.Int32()
+	if length == openACLLength {
+		return wire.OpenACL
+	}
+	acl := make([]wire.ACL, length)
+	for i := range acl {
+		acl[i] = wire.ACL{Perms: wire.Perm(d.Int32()), ID: wire.ID{Scheme: exactText(d), ID: exactText(d)}}
+	}
+	return acl
+}
 
 func (n *Node) key() string    { return n.Path }
 func (n *Node) dataBytes() int { return len(n.Data) }
 
 func (n *Node) encode(e *wire.Encoder) {
 	e.Buffer(n.Data)
-	e.Int32(int32(len(n.ACL)))
-	for _, a := range n.ACL {
-		e.Int32(int32(a.Perms))
-		e.String(a.ID.Scheme)
-		e.String(a.ID.ID)
-	}
+	encodeACL(e, n.ACL)
 	for _, v := range [...]int32{int32(n.Kind), n.Version, n.Aversion, n.NextSequence, int32(n.Line)} {
 		e.Int32(v)
 	}
@@ -25,11 +52,7 @@ func (n *Node) encode(e *wire.Encoder) {
 }
 
 func (n *Node) decode(path string, d *wire.Decoder) {
-	data, acl := d.Buffer(), make([]wire.ACL, d.Int32())
-	for i := range acl {
-		acl[i] = wire.ACL{Perms: wire.Perm(d.Int32()), ID: wire.ID{Scheme: exactText(d), ID: exactText(d)}}
-	}
-	*n = Node{Path: path, Data: data, ACL: acl, Kind: wire.NodeKind(d.Int32()), Version: d.Int32(), Aversion: d.Int32(), NextSequence: d.Int32(),
+	*n = Node{Path: path, Data: d.Buffer(), ACL: decodeACL(d), Kind: wire.NodeKind(d.Int32()), Version: d.Int32(), Aversion: d.Int32(), NextSequence: d.Int32(),
 		Line: int(d.Int32()), TTL: d.Int64(), Czxid: wire.Zxid(d.Int64()), IsAboveSubtree: d.Bool()}
 }
 

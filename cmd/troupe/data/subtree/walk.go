@@ -18,8 +18,6 @@ type visitedZnode struct {
 	deferred bool // its data and children are not read yet
 }
 
-type walkEntry = treewalk.Entry[*visitedZnode]
-
 // cost estimates the memory that a znode's data and the entries of its children take.
 func (n *visitedZnode) cost() int { return int(n.stat.DataLength) + 100*int(n.stat.NumChildren) }
 
@@ -29,7 +27,7 @@ const maxEagerCost = 16 << 10
 type walker struct {
 	*Conn
 	skip     func(path string) bool
-	deferred []*walkEntry
+	deferred []*treewalk.Entry[*visitedZnode]
 }
 
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
@@ -40,8 +38,8 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
 	w := &walker{Conn: c, skip: skip}
-	read := func(batch []*walkEntry) error { return w.readMetadata(ctx, batch) }
-	return treewalk.Walk(&walkEntry{Path: root}, readBatch, read, func(e *walkEntry) error {
+	read := func(batch []*treewalk.Entry[*visitedZnode]) error { return w.readMetadata(ctx, batch) }
+	return treewalk.Walk(&treewalk.Entry[*visitedZnode]{Path: root}, readBatch, read, func(e *treewalk.Entry[*visitedZnode]) error {
 		if e.Value.deferred {
 			if err := w.readDeferred(ctx); err != nil {
 				return err
@@ -58,7 +56,7 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 }
 
 // readMetadata reads the ACLs and kinds of znodes, and then the content of those that are small.
-func (w *walker) readMetadata(ctx context.Context, batch []*walkEntry) error {
+func (w *walker) readMetadata(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
 	var requests []wire.Request
 	for _, e := range batch {
 		if !w.serverIsKeeper { // see readContent
@@ -72,7 +70,7 @@ func (w *walker) readMetadata(ctx context.Context, batch []*walkEntry) error {
 	if err != nil {
 		return err
 	}
-	var small []*walkEntry
+	var small []*treewalk.Entry[*visitedZnode]
 	each := len(replies) / len(batch)
 	for i, e := range batch {
 		e.Value = &visitedZnode{Node: Node{Path: e.Path}}
@@ -93,7 +91,7 @@ func (w *walker) readMetadata(ctx context.Context, batch []*walkEntry) error {
 
 // readDeferred reads the content of the next large znodes, at least of one.
 func (w *walker) readDeferred(ctx context.Context) error {
-	slices.SortFunc(w.deferred, func(a, b *walkEntry) int { return ComparePaths(a.Path, b.Path) })
+	slices.SortFunc(w.deferred, func(a, b *treewalk.Entry[*visitedZnode]) int { return ComparePaths(a.Path, b.Path) })
 	n := 0
 	for cost := 0; n < len(w.deferred) && cost < 4*batchBytes; n++ {
 		w.deferred[n].Value.deferred = false
@@ -105,9 +103,9 @@ func (w *walker) readDeferred(ctx context.Context) error {
 }
 
 // readContent reads the data and the children of znodes.
-func (w *walker) readContent(ctx context.Context, batch []*walkEntry) error {
+func (w *walker) readContent(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
 	var requests []wire.Request
-	var of []*walkEntry
+	var of []*treewalk.Entry[*visitedZnode]
 	for _, e := range batch {
 		if e.Value.deleted {
 			continue
@@ -131,7 +129,7 @@ func (w *walker) readContent(ctx context.Context, batch []*walkEntry) error {
 }
 
 // take adds what a reply says to its znode.
-func (w *walker) take(e *walkEntry, r reply) error {
+func (w *walker) take(e *treewalk.Entry[*visitedZnode], r reply) error {
 	n := e.Value
 	switch body := r.body.(type) {
 	case *wire.ACLReply:
@@ -171,5 +169,6 @@ func (w *walker) take(e *walkEntry, r reply) error {
 
 // hasSequenceSuffix reports whether a name ends with ten digits, as that of a sequential znode does.
 func hasSequenceSuffix(name string) bool {
-	return len(name)-len(strings.TrimRight(name, "0123456789")) >= 10
+	isOther := func(c rune) bool { return c < '0' || c > '9' }
+	return len(name) >= sequenceDigits && !strings.ContainsFunc(name[len(name)-sequenceDigits:], isOther)
 }
