@@ -184,8 +184,21 @@ func LocalCredentials(ctx context.Context) (o client.Options, ok bool) {
 	if err != nil || found.Config == nil || found.ConfigPath == "" || found.Servers != "" {
 		return o, false
 	}
+	return credentialsOf(ctx, found.Config)
+}
+
+// LocalCredentialsAt is like LocalCredentials for a user who has named an address, if the default server is running there.
+func LocalCredentialsAt(ctx context.Context, address string) (o client.Options, ok bool) {
+	found, err := findCandidates(ctx)
+	if err != nil || found.Config == nil || !isRunning(found.Config) || !listensAt(ctx, found.Config, address) {
+		return o, false
+	}
+	return credentialsOf(ctx, found.Config)
+}
+
+func credentialsOf(ctx context.Context, cfg *config.Config) (o client.Options, ok bool) {
 	// After an error, the session goes without credentials, and the server's refusal says what is missing.
-	o, _, err = Of(found.Config).SessionOptions(ctx)
+	o, _, err := Of(cfg).SessionOptions(ctx)
 	if err != nil || o.Login == nil && o.TLS == nil {
 		return o, false
 	}

@@ -16,7 +16,8 @@ const compareLong = `Compare two trees: every znode with its data, its ACL and a
 stat. Each tree is given as the address of a running server, or as a server's
 data directory or zoo.cfg. The servers may be Apache ZooKeeper or Troupe. A
 directory troupe.before-... with a server's earlier data works too. Missing
-znodes and differing values are listed before stats that differ.
+znodes and differing values are listed before stats that differ. On a server's
+machine, root needs no TLS or SASL flags for that server.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
 /zookeeper/config are left out, since they differ from server to server. The

@@ -91,3 +91,12 @@ func slowProxy(t *testing.T, to string, by time.Duration) (addr string, delays *
 	}()
 	return ln.Addr().String(), delays
 }
+
+// The health report prints a comparison with an address, to be run on that server's machine.
+func TestCompare_UsesTheLocalServersCredentialsOnlyAtItsAddress(t *testing.T) {
+	lines := cmdtest.JaasLines(t, "admin.enableServer=false", "sessionRequireClientSASLAuth=true")
+	local, other := cmdtest.Foreground(t, lines...), cmdtest.Foreground(t, lines...)
+	t.Setenv("TROUPE_CONFIG", cmdtest.ConfigOf(local))
+	cmdtest.Expect(t, 0, "Equal", "compare", cmdtest.ConfigOf(local), local.Addr)
+	cmdtest.Expect(t, 1, other.Addr, "compare", local.Addr, other.Addr)
+}

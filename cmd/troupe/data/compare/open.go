@@ -40,6 +40,11 @@ func open(ctx context.Context, name string, o Options) (source, error) {
 		if options.Servers, _, err = client.ParseServers(name); err != nil {
 			return nil, err
 		}
+		if isAnonymous := options.TLS == nil && options.Login == nil && len(auth) == 0; isAnonymous && len(options.Servers) == 1 {
+			if own, ok := target.LocalCredentialsAt(ctx, options.Servers[0]); ok {
+				options = own
+			}
+		}
 		return dial(ctx, options, auth)
 	case err != nil && hasChroot(name):
 		return nil, errors.New("compare does not apply a chroot: give the subtree with --path")
