@@ -56,12 +56,15 @@ func newMatcher(q Query) (m matcher, err error) {
 // lowerCase keeps every byte at its position, unlike bytes.ToLower.
 func lowerCase(data []byte) []byte {
 	lower := bytes.Clone(data)
-	for i := 0; i < len(lower); {
-		r, size := utf8.DecodeRune(lower[i:])
-		if small := unicode.ToLower(r); utf8.RuneLen(small) == size {
-			utf8.EncodeRune(lower[i:], small)
+	for i, b := range data {
+		switch {
+		case 'A' <= b && b <= 'Z':
+			lower[i] += 'a' - 'A'
+		case b >= utf8.RuneSelf && utf8.RuneStart(b):
+			if r, size := utf8.DecodeRune(data[i:]); size > 1 && utf8.RuneLen(unicode.ToLower(r)) == size {
+				utf8.EncodeRune(lower[i:], unicode.ToLower(r))
+			}
 		}
-		i += size
 	}
 	return lower
 }
