@@ -200,3 +200,19 @@ func TestJudge_ObserverKnowsByItsOwnLogThatTheEnsembleHasRun(t *testing.T) {
 		t.Error("the votes of empty servers count")
 	}
 }
+
+// It is no veto: two servers that withheld their votes for each other would never elect.
+func TestJudge_OnlyAnEmptyCandidateWaitsForAServerThatWithholdsItsVote(t *testing.T) {
+	for kind, want := range map[Kind]Cause{Empty: OtherElection, Imported: NoWait} {
+		own := answers(kind, 0)
+		if kind == Imported {
+			own = answers(kind, 5)
+		}
+		peer := own
+		peer.WithholdsVote = true
+		got := View{Self: 1, Config: quorum.Config{Voters: ids{1, 2, 3}}, Servers: servers{1: own, 2: peer}}.Judge(1)
+		if got.Veto || got.Wait.Cause != want {
+			t.Errorf("kind %d: got %+v, want the cause %d without a veto", kind, got, want)
+		}
+	}
+}

@@ -26,6 +26,7 @@ func TestBegin_AnEmptiedServerImportsOnlyIfAllServersAreEmptied(t *testing.T) {
 		"emptied":                      {PeerData{HasAnswered: true}, imports},
 		"has just imported":            {PeerData{HasAnswered: true, LastZxid: imported, ImportedZxid: imported}, imports},
 		"serves its import":            {PeerData{HasAnswered: true, LastZxid: imported, ImportedZxid: imported, IsServing: true}, joins},
+		"serves an empty tree":         {PeerData{HasAnswered: true, IsServing: true}, imports},
 		"silent":                       {PeerData{}, waits},
 		"has written since its import": {PeerData{HasAnswered: true, LastZxid: wire.MakeZxid(3, 1), ImportedZxid: imported}, joins},
 		"never imported":               {PeerData{HasAnswered: true, LastZxid: 1}, joins},

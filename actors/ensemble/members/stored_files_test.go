@@ -144,6 +144,21 @@ func TestAbsentVoters_AreStoredUntilEachConnects(t *testing.T) {
 	}
 }
 
+func TestHold_IsStoredForTheNextStartUntilItEnds(t *testing.T) {
+	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
+	members := parseMembership(t, threeVoters)
+	hold := membership.Start{Last: members, Facts: membership.Facts{Self: 1, SelfManaged: true, File: members}}.Hold()
+	for _, current := range []*membership.Hold{hold, nil} {
+		a.hold.current.Store(current)
+		require.NoError(t, a.storeHold())
+		next, err := a.readStart(a.data, storedBy(t, a))
+		require.NoError(t, err)
+		if isHeld := len(next.Held.Servers) == 3; isHeld != (current != nil) {
+			t.Errorf("the next start holds %v, want the addresses %q", next.Held.Servers, current.Addresses())
+		}
+	}
+}
+
 func TestMetadataWriter_ReportsAFaultUntilARepeatedWriteSucceeds(t *testing.T) {
 	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
 	obstacle := filepath.Join(a.o.Config.StateDir(), metadata.MembershipFile.Name)

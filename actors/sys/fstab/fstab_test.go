@@ -82,4 +82,7 @@ func TestCheckMounted_WithoutItsSourcesRefusesOnlyAnEmptyDirectory(t *testing.T)
 			t.Errorf("%s: got %v, want a refusal: %t", name, err, c.isRefused)
 		}
 	}
+	if _, err := proc.Mounts(self); err == nil && checkMounted(listed, self, []string{point + "/used"}) == nil {
+		t.Error("files hide a volume that is known to be missing")
+	}
 }
