@@ -25,6 +25,8 @@ type Options struct {
 	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
 	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
 	FairWriteScheduling bool
+	// FirstLockstepTrial is that of zab.Options. Few leaders of a run get to the default.
+	FirstLockstepTrial int
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace          func(line string)
 	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
