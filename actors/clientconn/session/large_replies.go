@@ -15,6 +15,8 @@ import (
 const (
 	// maxSharedWrite is the approximate maximum number of bytes of a large reply in one write to the socket.
 	maxSharedWrite = 256 << 10
+	// maxUncontendedWrite replaces it for a value while no other client waits for its turn.
+	maxUncontendedWrite = 1 << 20
 	// minSharedNames is the minimum number of children for which the tree returns one shared slice of names to all
 	// clients, instead of a copy.
 	minSharedNames = 1000
@@ -111,7 +113,11 @@ func (s *Session) nextShared(e *wire.Encoder) net.Buffers {
 		if s.chunkProgress == 0 {
 			e.Int32(int32(len(b.Data)))
 		}
-		end := min(s.chunkProgress+maxSharedWrite, len(b.Data))
+		limit := maxUncontendedWrite
+		if s.o.SharedLimits.IsContended() {
+			limit = maxSharedWrite
+		}
+		end := min(s.chunkProgress+limit, len(b.Data))
 		parts, stat = append(parts, b.Data[s.chunkProgress:end]), &b.Stat
 		s.chunkProgress = end % len(b.Data)
 	case *wire.NamesReply:

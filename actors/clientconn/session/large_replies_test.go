@@ -21,10 +21,10 @@ func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 	for i := range names {
 		names[i] = fmt.Sprintf("%0*d", i%40, i)
 	}
-	data, stat := pattern(3*maxSharedWrite+1), wire.Stat{Czxid: 5, Version: 7}
+	data, stat := pattern(maxUncontendedWrite+1), wire.Stat{Czxid: 5, Version: 7}
 	bodies := []wire.Body{&wire.NamesReply{Names: names}, &wire.PathReply{Path: "/small"}, &wire.NamesStatReply{Names: names, Stat: stat},
 		&wire.NamesReply{Names: names[:minSharedNames]}, &wire.NamesReply{Names: names[:minSharedNames+1]}, &wire.NamesReply{Names: names[1:]},
-		&wire.DataReply{Data: data, Stat: stat}, &wire.DataReply{Data: data[:maxSharedWrite], Stat: stat}, &wire.DataReply{Data: data[:minSharedBytes]},
+		&wire.DataReply{Data: data, Stat: stat}, &wire.DataReply{Data: data[:maxUncontendedWrite], Stat: stat}, &wire.DataReply{Data: data[:minSharedBytes]},
 		&wire.DataReply{Data: data[:minSharedBytes-1]}, &wire.DataReply{Data: data[:minSharedBytes-1]}, &wire.DataReply{Data: data[:2*maxSharedWrite]}}
 	var want wire.Encoder
 	var replies []wire.Reply

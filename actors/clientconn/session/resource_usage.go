@@ -104,6 +104,7 @@ func (s *Session) reportMemoryUsage() {
 	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed
 	watches := admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes}
 	replies := h.queued
-	replies.Bytes += int64(cap(s.out.ownedBytes) + s.out.sharedBytes + cap(s.out.next))
+	sharedBytes := min(s.out.sharedBytes, maxSharedWrite) // many slow readers of one value do not each hold all of it
+	replies.Bytes += int64(cap(s.out.ownedBytes) + sharedBytes + cap(s.out.next))
 	s.window.ReportUsage(watches, h.ephemerals, replies, admission.Restored{Watches: h.tree.RestoredWatchBytes, Ephemerals: h.restoredEphemeralBytes})
 }
