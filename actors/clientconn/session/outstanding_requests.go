@@ -17,6 +17,7 @@ type requestBatch struct {
 	frames           []connection.Frame // the requests, which end with the unanswered ones; nil for a large request, unless it is traced
 	op               wire.OpCode        // the first request's operation
 	arrivedAt        time.Time          // when the requests arrived
+	isLoneCreate     bool               // see failedCreates
 	extraOperations  int                // operations beyond one per request, as in multis
 	grants           [2]admission.Grant
 	sample           pathSample
@@ -38,7 +39,12 @@ func (s *Session) count(m *Frames) {
 		}
 	}
 	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
-	g := requestBatch{unanswered: n, unansweredWrites: updates, frames: m.Frames, op: m.Frames[0].Op,
+	_, isCreate := m.Frames[0].Request.(*wire.Create)
+	isLoneCreate := isCreate && n == 1 && len(s.outstanding) == 0
+	if updates > 0 {
+		m.Frames[0].IsLikelyToFail = s.failedCreates.onWrites(isLoneCreate)
+	}
+	g := requestBatch{unanswered: n, unansweredWrites: updates, frames: m.Frames, op: m.Frames[0].Op, isLoneCreate: isLoneCreate,
 		arrivedAt: m.ReceivedAt, extraOperations: m.ExtraOps, grants: m.Grants, sample: m.sample}
 	if m.LargeBytes > 0 && !s.o.Metrics.Traces.IsActive() {
 		g.frames = nil // do not retain a large request until its reply
@@ -69,6 +75,7 @@ func (g requestBatch) split(all []connection.Frame) []requestBatch {
 	}
 	last := &each[len(each)-1]
 	last.grants, last.extraOperations = g.grants, g.extraOperations
+	last.isLoneCreate = g.isLoneCreate
 	if g.frames == nil {
 		last.frames = nil
 	}
@@ -121,6 +128,9 @@ func (s *Session) markReplied(m *responder.Deliver, n int, done []admission.Gran
 		}
 		if g.grants[1] != (admission.Grant{}) && isErrorReply(nthReply(m.Replies, all-n)) { // after a large write has failed, the next one gets a dry run again
 			s.skipsDryRun = false
+		}
+		if g.isLoneCreate {
+			s.failedCreates.onReply(nthReply(m.Replies, all-n).Err)
 		}
 		g.sample.index -= int32(k)
 		slow := s.o.Metrics.SlowRequests.IsSlow(now.Sub(g.arrivedAt))

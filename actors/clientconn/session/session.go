@@ -102,8 +102,9 @@ type Session struct {
 	chunkProgress        int            // how much of the first queued reply has been encoded, if it is sent in chunks
 	mayHaveWriteInFlight bool           // the connection may have a write in flight at the leader
 	awaitsTurn           bool           // the actor waits for the fair scheduler's writeTurn
-	skipsDryRun          bool           // the last large write succeeded, so the next is proposed without a pre-check
-	createsSession       bool           // the client has asked for a new session
+	skipsDryRun          bool           // the last dry run has passed, and no large write has failed since
+	failedCreates        failedCreates
+	createsSession       bool // the client has asked for a new session
 	isSocketClosed       bool
 	usage                connUsage
 	connectGrant         admission.Grant // the admission grant of the connect request
@@ -169,6 +170,7 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.onHello(c, m, do)
 	case *responder.NeedsProposal:
 		s.skipsDryRun = true
+		s.failedCreates = 0
 		do = s.conn.DryRunPassed(do)
 	case *responder.ConnectResult:
 		do = s.conn.OnSessionVerified(m, do)
@@ -281,7 +283,7 @@ func (s *Session) catchUp(c actor.Context, f connection.CatchUp) {
 	c.Send(to, &responder.CatchUp{Conn: s.o.ID, Round: f.Round})
 }
 
-// markOvertaking lets a sync, or the pre-check of a large write, skip the leader's queue of writes if this connection has no
+// markOvertaking lets a sync, or a dry run, skip the leader's queue of writes if this connection has no
 // earlier write in flight. A request that is resent to a new leader is not modified, since the old leader may still be
 // reading it.
 func (s *Session) markOvertaking(m any) {

@@ -231,6 +231,17 @@ func TestConn_LargeWritesAreProposedAfterTheirDryRun(t *testing.T) {
 	r.expect("order 5")
 }
 
+func TestConn_DryRunsAWriteThatIsLikelyToFailUnlessZooKeeperLeads(t *testing.T) {
+	likelyToFail := Frame{Request: &wire.Create{Path: "/a"}, IsLikelyToFail: true}
+	r := serving(t)
+	r.ask(1, likelyToFail)
+	r.expect("try 1")
+	r.do = r.OnSyncsAnswered(1, r.do)
+	r.SetLeader(sessions.LeaderInfo{IsZooKeeper: true})
+	r.ask(2, likelyToFail)
+	r.expect("order 2")
+}
+
 // TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection: if a request closes the connection, the requests
 // pipelined behind it are dropped.
 func TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection(t *testing.T) {
