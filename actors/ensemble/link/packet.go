@@ -10,12 +10,14 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"troupe/actors/ensemble/quorumport"
+	"troupe/wire/peermsg"
 )
 
 // tcpPreface is the first thing that each side sends on a connection of the TCP transport, inside TLS if there is TLS.
@@ -36,10 +38,12 @@ const (
 const (
 	packetHeaderSize = 4
 	maxStatusBytes   = 16 << 10
-	// ioBufferSize is the size of a connection's read buffer, and the size up to which data are copied to save a write.
+	// ioBufferSize is the size of a connection's read buffer, and roughly the limit of its scratch space for writes.
 	ioBufferSize = 64 << 10
-	// confirmationBytes is how much arrives between two packetReceived. The peer retains that much, besides what is in flight.
-	confirmationBytes = 128 << 10
+	// Once confirmationBytes have arrived, a packetReceived precedes the next packet in the other direction, such as an Ack or a
+	// heartbeat. So the peer of an idle link retains no more. At maxUnconfirmedBytes, it is sent by itself.
+	confirmationBytes   = 128 << 10
+	maxUnconfirmedBytes = 512 << 10
 )
 
 var errBadPacket = errors.New("protocol error: the peer sent a malformed packet")
@@ -101,7 +105,7 @@ type packetConn struct {
 	conn      *resumableConn
 	fragments fragmentBuffers // only for the reading goroutine
 	received  batchMemory     // likewise
-	confirmed uint64          // likewise: the content of the last packetReceived that was sent
+	confirmed atomic.Uint64   // the content of the last packetReceived that was sent; changed under writeMu
 
 	writeMu sync.Mutex
 	writer  io.Writer // conn
@@ -163,9 +167,8 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 // nextPacket is readPacket, except that it sends and handles packetReceived.
 func (c *packetConn) nextPacket(limit int) (kind byte, body []byte, err error) {
 	for {
-		if received := c.conn.received.Load(); received-c.confirmed >= confirmationBytes && c.conn.isEnabled.Load() {
-			c.confirmed = received
-			c.write(packetReceived, binary.BigEndian.AppendUint64(nil, received))
+		if c.unconfirmedBytes() >= maxUnconfirmedBytes {
+			c.writeConfirmation()
 		}
 		kind, body, err = readPacket(c.reader, limit)
 		if err != nil || kind != packetReceived {
@@ -204,23 +207,48 @@ func (c *packetConn) write(kind byte, parts ...[]byte) {
 	c.writeLocked(kind, parts...)
 }
 
+// writeLocked sends a packet in one write, because each write may cost the peer a wakeup.
 func (c *packetConn) writeLocked(kind byte, parts ...[]byte) {
-	size := 0
-	for _, part := range parts {
-		size += len(part)
+	size := peermsg.Parts(parts).Len()
+	b := c.scratch[:0]
+	isLarge := size > ioBufferSize
+	if isLarge {
+		buffer := frameBuffers.Get().(*frameBuffer)
+		defer frameBuffers.Put(buffer)
+		b = buffer[:0]
 	}
-	b := appendPacketHeader(c.scratch[:0], kind, size)
-	for _, part := range parts {
-		if len(b)+len(part) <= ioBufferSize {
-			b = append(b, part...)
-			continue
-		}
+	b = appendPacketHeader(c.appendConfirmationLocked(b), kind, size)
+	b = peermsg.Parts(parts).AppendTo(b)
+	_, _ = c.writer.Write(b) // see packetConn for why write errors are dropped
+	if !isLarge {
+		c.scratch = b
+	}
+}
+
+// unconfirmedBytes returns how much of what has arrived the peer still retains.
+func (c *packetConn) unconfirmedBytes() uint64 {
+	if !c.conn.isEnabled.Load() {
+		return 0
+	}
+	confirmed := c.confirmed.Load() // first, so that it cannot exceed the other number
+	return c.conn.received.Load() - confirmed
+}
+
+// appendConfirmationLocked appends a packetReceived, if one is due.
+func (c *packetConn) appendConfirmationLocked(b []byte) []byte {
+	if c.unconfirmedBytes() < confirmationBytes {
+		return b
+	}
+	received := c.conn.received.Load()
+	c.confirmed.Store(received)
+	return binary.BigEndian.AppendUint64(appendPacketHeader(b, packetReceived, 8), received)
+}
+
+// writeConfirmation writes a packetReceived without another packet, if one is due.
+func (c *packetConn) writeConfirmation() {
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	if b := c.appendConfirmationLocked(c.scratch[:0]); len(b) > 0 {
 		_, _ = c.writer.Write(b) // see packetConn for why write errors are dropped
-		_, _ = c.writer.Write(part)
-		b = b[:0]
 	}
-	if len(b) > 0 {
-		_, _ = c.writer.Write(b)
-	}
-	c.scratch = b
 }

@@ -192,11 +192,21 @@ func TestReconnect_RetainsOnlyWhatIsUnconfirmed(t *testing.T) {
 		receive(t, "a message", b.links[1].got)
 	}
 	stream := a.dialedStream(2)
-	wait.Until(t, "the confirmed bytes are dropped", func() bool {
-		stream.mu.Lock()
-		defer stream.mu.Unlock()
-		return len(stream.unconfirmed.chunks) <= confirmationBytes/retainedChunkSize+2
-	})
+	retainsAtMost := func(bytes int) func() bool {
+		return func() bool {
+			stream.mu.Lock()
+			defer stream.mu.Unlock()
+			return len(stream.unconfirmed.chunks) <= bytes/retainedChunkSize+2
+		}
+	}
+	wait.Until(t, "a peer that sends nothing confirms most bytes", retainsAtMost(maxUnconfirmedBytes))
+	for range 3 {
+		b.send(1, one([]byte("ack")))
+		receive(t, "an answer", a.links[2].got)
+		wait.Until(t, "an answer confirms the rest", retainsAtMost(confirmationBytes))
+		a.send(2, one(make([]byte, 300_000)))
+		receive(t, "a message", b.links[1].got)
+	}
 }
 
 func TestReconnect_IsNotUsedWithAPeerThatLacksIt(t *testing.T) {
