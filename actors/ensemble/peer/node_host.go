@@ -14,6 +14,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/state"
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
@@ -59,6 +60,9 @@ func (h host) LocalState() node.LocalState { return h.localState() }
 
 // After implements node.Host.
 func (h host) After(delay time.Duration, event func() []node.Effect) {
+	if delay >= time.Second { // such as the tick; a short delay may be part of a failover
+		delay = coalesce.Round(delay)
+	}
 	sendAfter(h.actorContext, delay, &timer{event})
 }
 

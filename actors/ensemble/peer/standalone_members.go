@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 )
 
@@ -24,7 +25,7 @@ func (p *Peer) checkStandalone(c actor.Context) {
 	if p.o.Ensemble == nil {
 		return
 	}
-	sendAfter(c, standaloneCheckInterval, &checkStandalone{})
+	sendAfter(c, coalesce.Round(standaloneCheckInterval), &checkStandalone{})
 }
 
 func (p *Peer) onCheckStandalone(c actor.Context) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"troupe/actors/sys/coalesce"
 	"troupe/persistence"
 	"troupe/wire/ctxtime"
 )
@@ -26,7 +27,7 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 	interval := r.Config.ScrubInterval
 	due := time.Now().Add(min(interval, firstScrubDelay))
 	var suspect, scrubbedFor string
-	for interval > 0 && ctxtime.Sleep(ctx, min(interval, sizeCheckInterval)) == nil {
+	for interval > 0 && ctxtime.Sleep(ctx, coalesce.Round(min(interval, sizeCheckInterval))) == nil {
 		if store.Condition().Lost != nil {
 			continue
 		}
