@@ -45,7 +45,16 @@ func CheckMounted(cfg *config.Config) error {
 	if !HasDatabases(cfg.StateDir()) {
 		dirs = append(dirs, filepath.Join(cfg.DataDir, apacheDir), filepath.Join(cfg.DataLogDir, apacheDir))
 	}
-	return fstab.CheckMounted(dirs...)
+	if err := fstab.CheckMounted(dirs...); !errors.Is(err, fstab.ErrMayBeUnmounted) || !hasDefaultDataDir(cfg) {
+		return err
+	}
+	return nil
+}
+
+// hasDefaultDataDir reports whether a server has no zoo.cfg, and keeps its data in the working directory. That directory is
+// often empty, because a new user has just created it.
+func hasDefaultDataDir(cfg *config.Config) bool {
+	return cfg.File == "" && fstab.RealPath(cfg.DataDir) == fstab.RealPath(config.Default().DataDir)
 }
 
 // ForEachDir calls do for each data directory, with the key that sets it.

@@ -179,3 +179,15 @@ func TestReturnToOwner_ChangesOnlyRootsOwnFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestHasDefaultDataDir_OnlyWithoutAFile(t *testing.T) {
+	cfg := config.Default()
+	cfg.DataDir, _ = filepath.Abs(cfg.DataDir)
+	configured := cfg
+	configured.File = "zoo.cfg"
+	embedded := cfg
+	embedded.DataDir = "/srv/troupe-data"
+	if !hasDefaultDataDir(&cfg) || hasDefaultDataDir(&configured) || hasDefaultDataDir(&embedded) {
+		t.Error("want only the server without a zoo.cfg and without a dataDir of its own to have the default")
+	}
+}

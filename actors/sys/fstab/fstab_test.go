@@ -57,11 +57,12 @@ func TestMissingVolume(t *testing.T) {
 func TestCheckMounted_WithoutItsSourcesRefusesOnlyAnEmptyDirectory(t *testing.T) {
 	top := RealPath(t.TempDir())
 	point, listed, other := top+"/srv", top+"/fstab", top+"/other"
-	err := errors.Join(os.MkdirAll(point+"/used/files", 0o700), os.Mkdir(point+"/empty", 0o700),
+	err := errors.Join(os.MkdirAll(point+"/used/files", 0o700), os.Mkdir(point+"/empty", 0o700), os.MkdirAll(point+"/tmp/test", 0o700),
 		os.WriteFile(listed, []byte("/dev/b "+point+" ext4 nofail"), 0o600), os.WriteFile(other, []byte("/dev/b /other ext4"), 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("TMPDIR", point+"/tmp")
 	const self, noProc = "/proc/self", "/nonexistent"
 	unreadable := top // also for root
 	for name, c := range map[string]struct {
@@ -73,6 +74,7 @@ func TestCheckMounted_WithoutItsSourcesRefusesOnlyAnEmptyDirectory(t *testing.T)
 		"unreadable, and below that":     {fstab: unreadable, processDir: self, dir: "/empty/zk/troupe", isRefused: true},
 		"unreadable, and files":          {fstab: unreadable, processDir: self, dir: "/used"},
 		"unreadable, and beside files":   {fstab: unreadable, processDir: self, dir: "/used/new"},
+		"unreadable, and temporary":      {fstab: unreadable, processDir: self, dir: "/tmp/test/troupe"},
 		"no /proc, and empty":            {fstab: listed, processDir: noProc, dir: "/empty", isRefused: true},
 		"no /proc, and files":            {fstab: listed, processDir: noProc, dir: "/used"},
 		"no /proc, and no listed volume": {fstab: other, processDir: noProc, dir: "/empty"},
