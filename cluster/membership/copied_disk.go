@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ type Hold struct {
 	facts   Facts
 	members Membership // before and after the pending changes, so an id may occur twice
 	held    []Server
+	parts   []*Hold // nil, or the two holds of which this one is the union
 }
 
 // Hold returns the hold with which the server starts, or nil if it may dial all members.
@@ -65,18 +67,29 @@ func (s Start) Hold() *Hold {
 
 // holdUntilDiscovered returns the hold of a self-managed server. Its File comes from the disk too, so it proves nothing.
 // Members that have all moved are held as well, and find each other at the addresses in ensemble.servers.
+//
+// Suppose that a and b have moved to x and y, and c is dead. Their hold on a, b and c lasts, and is stored. A copy of x's disk
+// needs one on x and y as well. So there are two holds, and each ends by its own evidence.
 func (s Start) holdUntilDiscovered() *Hold {
-	h := &Hold{facts: s.Facts, held: s.Held.Servers}
-	if len(h.held) == 0 {
-		for _, l := range append([]Membership{s.File, s.Logged}, s.Pending...) {
-			h.held = append(h.held, l.Servers...)
-		}
+	var members []Server
+	for _, l := range append([]Membership{s.File, s.Logged}, s.Pending...) {
+		members = append(members, l.Servers...)
 	}
-	h.members.Servers = h.held
-	if !slices.ContainsFunc(h.held, func(o Server) bool { return o.ID != s.Self }) {
+	current := s.holdOn(members)
+	stored := s.holdOn(s.Held.Servers)
+	if current == nil || stored == nil {
+		return cmp.Or(current, stored)
+	}
+	both := s.holdOn(slices.Concat(members, s.Held.Servers))
+	both.parts = []*Hold{current, stored}
+	return both
+}
+
+func (s Start) holdOn(servers []Server) *Hold {
+	if !slices.ContainsFunc(servers, func(o Server) bool { return o.ID != s.Self }) {
 		return nil
 	}
-	return h
+	return &Hold{facts: s.Facts, members: Membership{Servers: servers}, held: servers}
 }
 
 // keepsLastFile reports whether the file still has all the lines with which the server has last served. A single line names
@@ -138,9 +151,25 @@ type Machine struct {
 	Seeds      func() Membership // resolves ensemble.servers; returns none if it fails
 }
 
-// EndsOn reports whether the file has another name for a member, or the server listens at a member's address. So an
+// RemainderOn returns what is left of a hold on a machine: h, one of its parts, or nil. h may be nil.
+func (h *Hold) RemainderOn(m Machine) *Hold {
+	if h == nil || h.parts == nil && h.endsOn(m) {
+		return nil
+	}
+	if h.parts == nil {
+		return h
+	}
+	current := h.parts[0].RemainderOn(m)
+	stored := h.parts[1].RemainderOn(m)
+	if current == nil || stored == nil {
+		return cmp.Or(current, stored)
+	}
+	return h
+}
+
+// endsOn reports whether the file has another name for a member, or the server listens at a member's address. So an
 // ensemble also comes up if all its servers start with a hold. Ports count, since a copy may share its original's host.
-func (h *Hold) EndsOn(m Machine) bool {
+func (h *Hold) endsOn(m Machine) bool {
 	if h.facts.SelfManaged {
 		return h.isDiscoveredOn(m)
 	}

@@ -62,7 +62,7 @@ func TestHold_LastsOnlyWithoutEvidence(t *testing.T) {
 		for _, s := range []Start{committed, pending} {
 			hold := s.Hold()
 			for _, member := range s.Last.CorrectedBy(s.File).Servers {
-				if holds := hold.Forbids(member.QuorumAddress()) && !hold.EndsOn(machine); holds != c.holds {
+				if holds := hold.Forbids(member.QuorumAddress()) && hold.RemainderOn(machine) != nil; holds != c.holds {
 					t.Errorf("%s: the dial to %s is held: %t, want %t", name, member.Host, holds, c.holds)
 				}
 			}
@@ -129,7 +129,7 @@ func TestHold_OfASelfManagedServerEndsAmongItsMembers(t *testing.T) {
 				return []netip.Addr{netip.MustParseAddr(strings.Replace(host, "second", "10.0.0.2", 1))}
 			},
 		}
-		if ends := hold.EndsOn(m); ends != c.ends {
+		if ends := hold.RemainderOn(m) == nil; ends != c.ends {
 			t.Errorf("%s: the hold ends: %t, want %t", name, ends, c.ends)
 		}
 	}
@@ -148,8 +148,15 @@ func TestHold_OfSelfManagedCopiesOutlastsTheirNewAddresses(t *testing.T) {
 		Seeds:  func() Membership { return at(t, "1=10.9.0.1 2=10.9.0.2") },
 		Lookup: func(host string) []netip.Addr { return []netip.Addr{netip.MustParseAddr(host)} },
 	}
-	if hold.EndsOn(m) || !hold.Forbids("10.0.0.3:2888") || hold.Forbids("10.9.0.2:2888") {
-		t.Errorf("got the hold on %q, which ends: %t; want a lasting one on production", hold.Addresses(), hold.EndsOn(m))
+	for name, seeds := range map[string]string{"new machines": "1=10.8.0.1 2=10.8.0.2", "the former machines": "1=10.0.0.1 2=10.0.0.2"} {
+		elsewhere := Machine{HasIP: func(netip.Addr) bool { return false }, Seeds: func() Membership { return at(t, seeds) }, Lookup: m.Lookup}
+		if rest := hold.RemainderOn(elsewhere); !rest.Forbids("10.9.0.2:2888") {
+			t.Errorf("a copy of the moved member on %s has the hold on %q, want one on the present members", name, rest.Addresses())
+		}
+	}
+	hold = hold.RemainderOn(m)
+	if !hold.Forbids("10.0.0.3:2888") || hold.Forbids("10.9.0.2:2888") {
+		t.Errorf("got the hold on %q, want a lasting one on production", hold.Addresses())
 	}
 	for name, c := range map[string]struct {
 		caller peermsg.NodeInfo

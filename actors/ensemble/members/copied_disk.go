@@ -35,18 +35,18 @@ type dialHold struct {
 // holdAtStart returns the hold with which a server starts on this machine, or nil.
 func holdAtStart(start membership.Start, cfg *config.Config, names *resolver.Resolver) *membership.Hold {
 	hold := start.Hold()
-	if hold == nil || endsOnThisMachine(context.Background(), hold, cfg, names) {
+	if hold == nil {
 		return nil
 	}
-	return hold
+	return remainderOnThisMachine(context.Background(), hold, cfg, names)
 }
 
-// endsOnThisMachine ignores failed lookups: they prove nothing, and are repeated.
-func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.Config, names *resolver.Resolver) bool {
+// remainderOnThisMachine ignores failed lookups: they prove nothing, and are repeated.
+func remainderOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.Config, names *resolver.Resolver) *membership.Hold {
 	ctx, cancel := context.WithTimeout(ctx, machineLookupTimeout)
 	defer cancel()
 	local, _ := net.InterfaceAddrs()
-	return hold.EndsOn(membership.Machine{
+	return hold.RemainderOn(membership.Machine{
 		ListensOnAllIPs: cfg.QuorumListenOnAllIPs,
 		Advertised:      serversAt(cfg.Gather.Own),
 		Seeds: func() membership.Membership {
@@ -81,9 +81,16 @@ func (a *membersActor) watchHold(hold *membership.Hold) {
 	for ctxtime.Sleep(a.ctx, machineLookupTimeout) == nil {
 		isHeld := func(s membership.Server) bool { return hold.Forbids(s.QuorumAddress()) }
 		haveAllMoved := hold.IsSelfManaged() && !slices.ContainsFunc(a.active.Load().Servers, isHeld) // a new member may get an old address
-		if !a.hold.isActive() || haveAllMoved || endsOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver()) {
-			a.hold.current.Store(nil)
-			a.send(&holdEnded{})
+		var rest *membership.Hold
+		if a.hold.isActive() && !haveAllMoved {
+			rest = remainderOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver())
+		}
+		if rest == hold {
+			continue
+		}
+		a.hold.current.CompareAndSwap(hold, rest) // a call may have ended the hold meanwhile
+		a.send(&holdEnded{})
+		if hold = rest; hold == nil {
 			return
 		}
 	}
