@@ -75,7 +75,7 @@ func (s *Setup) reportDiscardedData(e Environment, refuse func(format string, ar
 	const problem = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
 		"%s Volumes in 'troupe help docker'"
 	switch {
-	case e.isKept(data) && !e.IsPersistent(log):
+	case e.isKept(data) && !e.isKept(log):
 		report(problem, "the transaction log", log, remedy)
 	case e.isKept(log) && !e.IsPersistent(data):
 		report(problem, "the snapshot", data, remedy)
@@ -140,7 +140,7 @@ func (s *Setup) defaultLogDir(v *variables, e Environment, dataDir string) strin
 		return ""
 	case s.BitnamiLayout && e.ScriptLogDir != officialLog: // a script that exports /datalog would find no log there at its second start
 		return ""
-	case e.IsPersistent(dataDir) && !e.IsPersistent(officialLog):
+	case e.IsPersistent(dataDir) && !e.IsPersistent(officialLog), e.isKept(dataDir) && !e.isKept(officialLog):
 		return ""
 	}
 	return officialLog

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/sys/fstab"
 	"troupe/actors/sys/proc"
 )
 
@@ -76,12 +78,33 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 	}
 }
 
-func TestRead_StartsANewServerWithItsLogInMemory(t *testing.T) {
-	e := volumes{named: "/datalog"}.environment("host", nil)
-	e.MemoryMounts = memoryMounts([]proc.Mount{{Root: "/", Point: "/datalog", Type: "tmpfs"}})
-	if _, err := Read(e); err != nil {
-		t.Error(err)
+func TestRead_PutsNoLogInMemoryBesideAKeptSnapshot(t *testing.T) {
+	for name, c := range map[string]struct{ mounts, tmpfs, variables, log, refusal string }{
+		"only the tmpfs":          {mounts: "/datalog", tmpfs: "/datalog", log: "/datalog"},
+		"beside a volume":         {mounts: "/data /datalog", tmpfs: "/datalog", log: "/data"},
+		"chosen beside a volume":  {mounts: "/data /datalog", tmpfs: "/datalog", variables: "ZOO_DATA_LOG_DIR=/datalog", refusal: "log is in /datalog"},
+		"a volume within a tmpfs": {mounts: "/data /zk /zk/log", tmpfs: "/zk", variables: "ZOO_DATA_LOG_DIR=/zk/log", log: "/zk/log"},
+	} {
+		e := volumes{named: c.mounts}.environment("host", strings.Fields(c.variables))
+		e.MountPoints = strings.Fields(c.mounts)
+		e.MemoryMounts = memoryMounts([]proc.Mount{{Root: "/", Point: c.tmpfs, Type: "tmpfs"}})
+		switch s, err := Read(e); {
+		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
+			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
+		case err == nil && s.Config.DataLogDir != c.log:
+			t.Errorf("%s: the log is in %q, want %q", name, s.Config.DataLogDir, c.log)
+		}
 	}
+}
+
+func TestRead_FollowsALinkIntoAVolume(t *testing.T) {
+	root := fstab.RealPath(t.TempDir())
+	require.NoError(t, os.Mkdir(root+"/volume", 0o755))
+	require.NoError(t, os.Symlink("volume", root+"/link"))
+	e := volumes{}.environment("host", []string{"ZOO_DATA_DIR=" + root + "/volume", "ZOO_DATA_LOG_DIR=" + root + "/link/log"})
+	e.IsPersistent = mountTable{root + "/volume": true}.isPersistent
+	_, err := Read(e)
+	require.NoError(t, err)
 }
 
 // Release 0.6.0 ignores the zoo.cfg that a script writes to $ZOO_CONF_DIR, and keeps its data in /data.

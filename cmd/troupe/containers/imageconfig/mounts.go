@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"troupe/actors/sys/fstab"
 	"troupe/actors/sys/proc"
 )
@@ -39,7 +41,7 @@ func (m mountTable) find(path string) string {
 func (m mountTable) isMounted(path string) bool { return m.find(path) != "" }
 
 // isPersistent reports whether a path lies in a named volume or a bind mount, and so outlives the container.
-func (m mountTable) isPersistent(path string) bool { return m[m.find(path)] }
+func (m mountTable) isPersistent(path string) bool { return m[m.find(fstab.RealPath(path))] }
 
 // points returns the mount points, except the root, /proc and /sys.
 func (m mountTable) points() []string {
@@ -67,5 +69,18 @@ func memoryMounts(mounts []proc.Mount) (points []string) {
 
 // isKept reports whether the user means to keep a path. Compose files for tests often have a tmpfs at /datalog.
 func (e Environment) isKept(path string) bool {
-	return e.IsPersistent(path) && !slices.ContainsFunc(e.MemoryMounts, func(point string) bool { return fstab.IsBelow(path, point) })
+	var innermost string // a volume may be mounted within a tmpfs
+	for _, point := range e.MountPoints {
+		if fstab.IsBelow(path, point) && len(point) > len(innermost) {
+			innermost = point
+		}
+	}
+	return e.IsPersistent(path) && !slices.Contains(e.MemoryMounts, innermost)
+}
+
+// isMountedReadOnly reports whether a path is mounted read-only. It takes an error for a no.
+func isMountedReadOnly(path string) bool {
+	const readOnly = 1 // ST_RDONLY on Linux, MNT_RDONLY on macOS
+	var stat unix.Statfs_t
+	return unix.Statfs(path, &stat) == nil && stat.Flags&readOnly != 0
 }

@@ -30,7 +30,7 @@ const maxNamedDirs = 5
 
 // reportOtherData refuses to start with an empty data directory while any volume has data that may be this server's. The
 // directory troupe says that the user wants that. It also refuses data that are discarded with the container, while a named
-// volume has others.
+// volume has others, unless that volume is read-only, like one from which a script copies the data for a test.
 func (s *Setup) reportOtherData(e Environment, refuse func(format string, args ...any)) {
 	dataDir, volumes := s.Config.DataDir, e.MountPoints
 	isEmpty := !e.hasData(dataDir)
@@ -42,7 +42,8 @@ func (s *Setup) reportOtherData(e Environment, refuse func(format string, args .
 	}
 	others := slices.DeleteFunc(findData(volumes), func(dir string) bool {
 		isOwnLog := e.IsSameFile(dir, s.Config.DataLogDir) && !e.exists(dir, troupeFiles, "state*")
-		return isOwnLog || e.IsSameFile(dir, dataDir) || slices.Contains(s.reportedDirs, dir) || s.isOfAnotherServer(dir)
+		isSeed := !isEmpty && e.IsReadOnly(dir)
+		return isOwnLog || isSeed || e.IsSameFile(dir, dataDir) || slices.Contains(s.reportedDirs, dir) || s.isOfAnotherServer(dir)
 	})
 	if len(others) == 0 {
 		return
@@ -52,10 +53,11 @@ func (s *Setup) reportOtherData(e Environment, refuse func(format string, args .
 		others[i] = output.EscapeForTerminal(dir)
 	}
 	problem, otherwise := "is empty", "create the directory "+s.Config.StateDir()
-	if !isEmpty {
+	switch {
+	case !isEmpty:
 		problem = "is not in a named volume"
-	}
-	if !e.IsPersistent(dataDir) {
+		otherwise = "do not mount their volume, or mount it read-only"
+	case !e.IsPersistent(dataDir):
 		otherwise = "do not mount their volume"
 	}
 	refuse("the data directory %s %s, but there are data in %s: if they are this server's, set %s. To start without them, %s. "+

@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/sys/fstab"
 )
 
 func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 	const members = "ZOO_CFG_server.1=a:1:2 ZOO_CFG_server.2=b:1:2"
-	for name, c := range map[string]struct{ files, anonymous, variables, refusal string }{
+	for name, c := range map[string]struct{ files, anonymous, readOnly, variables, refusal string }{
 		"no data":                       {files: "other/version-2/notes other/troupe/README"},
 		"Troupe's data":                 {files: "other/troupe/state", refusal: "/other"},
 		"ZooKeeper's data":              {files: "other/[a]/troupe/zk/version-2/snapshot.0", refusal: "/other/[a]/troupe/zk"},
@@ -28,8 +29,10 @@ func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 		"this member's data":            {files: "other/troupe/state", variables: members + " ZOO_MY_ID=1", refusal: "/other"},
 		"the server has data":           {files: "data/troupe/state other/troupe/state"},
 		"those are in no named volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", refusal: "do not mount their volume"},
+		"a copy of a read-only volume":  {files: "data/troupe/state other/troupe/state", anonymous: "data", readOnly: "other"},
+		"a read-only volume, no copy":   {files: "other/troupe/state", anonymous: "data", readOnly: "other", refusal: "/other"},
 	} {
-		root := t.TempDir()
+		root := fstab.RealPath(t.TempDir())
 		for file := range strings.FieldsSeq(c.files) {
 			require.NoError(t, os.MkdirAll(filepath.Join(root, file), 0o755))
 		}
@@ -41,7 +44,8 @@ func TestRead_RefusesToIgnoreDataInAnyVolume(t *testing.T) {
 			mounts[root+"/"+point] = point != c.anonymous
 		}
 		s, err := Read(Environment{Variables: append(strings.Fields(c.variables), "ZOO_DATA_DIR="+root+"/data", "ZOO_DATA_LOG_DIR="+root+"/data/log"),
-			MountPoints: mounts.points(), Glob: glob, IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile})
+			MountPoints: mounts.points(), Glob: glob, IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile,
+			IsReadOnly: func(dir string) bool { return dir == root+"/"+c.readOnly }})
 		if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
 			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
 		} else if err == nil {

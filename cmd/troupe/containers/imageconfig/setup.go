@@ -79,6 +79,7 @@ type Environment struct {
 	Glob         func(pattern string) []string
 	IsMounted    func(path string) bool // whether the path is in a volume
 	IsPersistent func(path string) bool // whether the path is in a volume that outlives the container
+	IsReadOnly   func(path string) bool // whether the path is mounted read-only
 	IsSameFile   func(a, b string) bool
 }
 
@@ -94,7 +95,7 @@ func CurrentEnvironment(r Request, variables []string) (Environment, error) {
 	}
 	mounts := newMountTable(all)
 	return Environment{Request: r, Variables: variables, Hostname: name, Glob: glob, MountPoints: mounts.points(), MemoryMounts: memoryMounts(all),
-		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile}, err
+		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsReadOnly: isMountedReadOnly, IsSameFile: isSameFile}, err
 }
 
 // Read resolves the configuration, and changes nothing. Its error names every variable that cannot be honored.
