@@ -61,6 +61,7 @@ func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
 	for name, script := range map[string]string{
 		"privileged": "#!/usr/bin/env bash\nset -e\ncd / && sudo job\n",
 		"optional":   "#!/bin/sh\ninstall() { sudo job; }\nif false; then sudo job; fi\ntest -n \"$1\" || optional again\n",
+		"guarded":    "#!/bin/sh\ncommand -pv sudo\ncd / || sudo job\n[ -n \"$1\" ] && cd / && sudo job\ntrue\n",
 	} {
 		require.NoError(t, exec.Command("sh", "-c", `printf %s "$1" >"$0"; chmod +x "$0"`, filepath.Join(bin, name), script).Run())
 	}
@@ -77,7 +78,9 @@ func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
 		{[]string{"privileged"}, true},
 		{[]string{"sh", "-c", "nice privileged | cat"}, true},
 		{[]string{"bash", "-u", filepath.Join(bin, "privileged")}, true},
+		{[]string{"bash", "-euo", "pipefail", "-c", "sudo job"}, true},
 		{[]string{"optional"}, false},
+		{[]string{"guarded"}, false},
 	} {
 		lock := append([]string{servertest.TroupeBinary(t), "lock", "-s", server, lockPath, "--"}, c.command...)
 		withPath := func(args ...string) *process {

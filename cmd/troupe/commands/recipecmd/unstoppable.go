@@ -20,8 +20,10 @@ var (
 	// they are refused only as the command itself.
 	userSwitchers = []string{"sudo", "sudo-rs", "doas", "su", "pkexec", "ksu"}
 	// launchers run the first of their arguments that is a program.
-	launchers    = []string{"env", "nice", "ionice", "nohup", "timeout", "setsid", "stdbuf", "flock", "time", "chrt", "taskset", "exec", "command", "xargs"}
-	shells       = []string{"sh", "bash", "dash", "ksh", "zsh"}
+	launchers = []string{"env", "nice", "ionice", "nohup", "timeout", "setsid", "stdbuf", "flock", "time", "chrt", "taskset", "exec", "command", "xargs"}
+	shells    = []string{"sh", "bash", "dash", "ksh", "zsh"}
+	// conditions make what follows their && optional, unlike a step such as cd, which is expected to succeed.
+	conditions   = []string{"[", "test", "command", "which", "type", "hash", "grep", "pgrep", "cmp", "diff"}
 	shellShebang = regexp.MustCompile(`^#!.*[/ ](` + strings.Join(shells, "|") + `)\s`)
 )
 
@@ -62,14 +64,14 @@ func (s switcherSearch) inCommand(command []string) (found string) {
 	switch {
 	case slices.Contains(userSwitchers, name) && runsAsAnotherUser(command[0]):
 		return command[0]
-	case name == "command" && len(args) > 0 && strings.EqualFold(args[0], "-v"): // only looks the program up
+	case name == "command" && len(args) > 0 && slices.Contains([]string{"-v", "-pv"}, strings.ToLower(args[0])): // only looks the program up
 	case slices.Contains(launchers, name):
 		isProgram := func(arg string) bool { _, err := findExecutable(arg); return err == nil }
 		if i := slices.IndexFunc(args, isProgram); i >= 0 {
 			return s.inCommand(args[i:])
 		}
 	case slices.Contains(shells, name):
-		switch i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") }); {
+		switch i := firstOperand(args); {
 		case i > 0 && strings.HasSuffix(args[i-1], "c"):
 			return s.inScript(args[i])
 		case i >= 0 && !s.isInFile:
@@ -84,16 +86,36 @@ func (s switcherSearch) inCommand(command []string) (found string) {
 	return ""
 }
 
-// inScript leaves out the functions, ifs and cases of a file: scripts of other authors have sudo in parts that never run.
+// firstOperand returns the index of a shell's first argument that is no option, or -1. In "-euo pipefail job", it is that of job.
+func firstOperand(args []string) int {
+	for i := 0; i < len(args); i++ {
+		switch {
+		case !strings.HasPrefix(args[i], "-"):
+			return i
+		case strings.HasSuffix(args[i], "o"):
+			i++
+		}
+	}
+	return -1
+}
+
+// inScript leaves out the functions and the branches of a file: scripts of other authors have sudo in parts that never run.
 func (s switcherSearch) inScript(text string) (found string) {
 	script, err := syntax.NewParser().Parse(strings.NewReader(text), "")
 	if err != nil {
 		return "" // the shell reports that
 	}
+	optional := map[syntax.Node]bool{}
 	syntax.Walk(script, func(node syntax.Node) bool {
+		if optional[node] {
+			return false
+		}
 		switch node := node.(type) {
 		case *syntax.FuncDecl, *syntax.IfClause, *syntax.CaseClause:
 			return !s.isInFile
+		case *syntax.BinaryCmd:
+			isBranch := node.Op == syntax.OrStmt || node.Op == syntax.AndStmt && isCondition(node.X)
+			optional[node.Y] = s.isInFile && isBranch
 		case *syntax.CallExpr:
 			var words []string
 			for _, word := range node.Args {
@@ -106,6 +128,22 @@ func (s switcherSearch) inScript(text string) (found string) {
 		return found == ""
 	})
 	return found
+}
+
+// isCondition reports whether a statement is a test, or a list that has one.
+func isCondition(statement *syntax.Stmt) bool {
+	if statement.Negated {
+		return true
+	}
+	switch command := statement.Cmd.(type) {
+	case *syntax.TestClause, *syntax.ArithmCmd:
+		return true
+	case *syntax.BinaryCmd:
+		return isCondition(command.X) || isCondition(command.Y)
+	case *syntax.CallExpr:
+		return len(command.Args) > 0 && slices.Contains(conditions, command.Args[0].Lit())
+	}
+	return false
 }
 
 // readScript returns "" for a file that is too large or unreadable, and for a pipe, which only the command may drain.
