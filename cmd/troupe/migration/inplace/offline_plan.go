@@ -340,8 +340,9 @@ func (p *offlinePlan) tryImport() error {
 		_, _, err := importer.CheckImport(&original, persistence.Options{}, zerolog.Nop())
 		return err
 	})
-	if _, ofFile := errors.AsType[*zookeeper.FileError](err); ofFile && p.running != "" { // a file that grows may look damaged
-		p.warnf("the import could not be tried while ZooKeeper writes (%v): repeat the dry run", err)
+	if fault, ofFile := errors.AsType[*zookeeper.FileError](err); ofFile && p.running != "" { // a file that grows may look damaged
+		p.warnf("the import could not be tried while ZooKeeper writes (%s: %s): repeat the dry run when ZooKeeper is idle or stopped",
+			shown(fault.File), fault.Problem)
 		return nil
 	}
 	return err
