@@ -49,6 +49,7 @@ func newCompare() *cobra.Command {
 				return err
 			}
 			o.Log = output.ProblemLog(cmd.ErrOrStderr())
+			defer tuneGC(cmd.Context(), true)()
 			result, err := compare.Trees(cmd.Context(), [2]string(args), o)
 			switch {
 			case err != nil:

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +17,6 @@ import (
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/history"
-	"troupe/cmd/troupe/server/goruntime"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
@@ -170,9 +168,7 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFl
 }
 
 func readHistory(cmd *cobra.Command, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
-	ctx, cancel := context.WithCancel(cmd.Context())
-	defer cancel()
-	go goruntime.TuneGC(ctx, new(atomic.Bool)) // as little garbage as in a starting server, whose machine this may be
+	defer tuneGC(cmd.Context(), false)()
 	if !sharedflags.IsBackup(dirs[0]) {
 		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
 	}

@@ -212,10 +212,12 @@ func differingStat(a, b *node) (found []Difference) {
 	return found
 }
 
+const keeperRoot = "/keeper"
+
 // hideVirtual leaves out the znodes at or below ClickHouse Keeper's virtual paths, such as /keeper/api_version. A data directory
 // and Apache ZooKeeper show them, but Troupe hides them from clients, even in the parent's Stat.
 func hideVirtual(parent *node, names []string) []string {
-	if parent.path != "/keeper" {
+	if parent.path != keeperRoot {
 		return names
 	}
 	return slices.DeleteFunc(names, func(name string) bool {

@@ -18,10 +18,10 @@ import (
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/data/backup"
-	"troupe/cmd/troupe/data/subtree"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 	"troupe/wire/client"
+	"troupe/wire/schema"
 )
 
 // Options are the options of Trees.
@@ -120,23 +120,18 @@ type storedTree struct{ *znode.Tree }
 func (t storedTree) close(context.Context) {}
 
 func (t storedTree) walk(ctx context.Context, root string, visit func(node)) (changed bool, err error) {
-	z, children := t.Lookup(root)
-	if z == nil {
-		return false, nil
-	}
-	n := node{path: root, data: z.Data, acl: *z.ACL, stat: z.Stat(children)}
-	if children == 0 {
-		visit(n)
-		return false, nil
-	}
-	names, _ := t.Children(root)
-	names = hideVirtual(&n, slices.Sorted(slices.Values(names)))
-	visit(n)
-	for _, name := range names {
-		if _, err := t.walk(ctx, subtree.ChildPath(root, name), visit); err != nil {
-			return false, err
+	t.WalkDepthFirst(root, func(path string, z schema.Znode, children int) bool {
+		if znode.IsKeeperVirtualPath(path) {
+			return false
 		}
-	}
+		n := node{path: path, data: z.Data, acl: *z.ACL, stat: z.Stat(children)}
+		if path == keeperRoot {
+			names, _ := t.Children(path)
+			hideVirtual(&n, slices.Clone(names))
+		}
+		visit(n)
+		return children > 0 && ctx.Err() == nil
+	})
 	return false, ctx.Err()
 }
 

@@ -152,6 +152,7 @@ func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
 // request fails if the reply is too long or a child is unreadable; the getChildren that follows then reports any real
 // error.
 func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
+	r = r.Keep() // one copy for the data of all children
 	body, err := r.Body()
 	b, ok := body.(*wire.ChildrenReply)
 	if err != nil || !ok || len(b.Stats) != len(b.Names) || len(b.Data) != len(b.Names) {
@@ -164,6 +165,6 @@ func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
 	}
 	slices.SortFunc(order, func(i, j int) int { return strings.Compare(b.Names[i], b.Names[j]) })
 	for _, i := range order {
-		e.AddChild(b.Names[i]).Value = liveZnode{node: node{data: slices.Clone(b.Data[i]), stat: b.Stats[i]}, hasData: true}
+		e.AddChild(b.Names[i]).Value = liveZnode{node: node{data: b.Data[i], stat: b.Stats[i]}, hasData: true}
 	}
 }
