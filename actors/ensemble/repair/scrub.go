@@ -33,6 +33,9 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 		}
 		previous := suspect
 		suspect = store.SuspectFile()
+		if err := r.State.MetadataError(); suspect == "" && errors.Is(err, persistence.ErrDamaged) {
+			suspect = err.Error() // the failed write cannot succeed before the file is repaired
+		}
 		if suspect != "" && suspect == previous && suspect != scrubbedFor {
 			scrubbedFor = suspect
 		} else if time.Now().Before(due) {
