@@ -44,11 +44,22 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
+	return retryWhileFilesChange(func() error { return openServerLog(dataDir, dataLogDir, isSetAside, use) })
+}
+
+var errLogChangesTooFast = errors.New("the server trims its log faster than it can be read: try again, or read a backup")
+
+// retryWhileFilesChange repeats a read that finds damage. A trimmed segment looks the same, but only real damage repeats identically.
+func retryWhileFilesChange(read func() error) error {
+	var previous, err error
 	for range maxReadAttempts {
-		err = openServerLog(dataDir, dataLogDir, isSetAside, use)
-		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
-			break
+		previous = err
+		if err = read(); !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+			return err
 		}
+	}
+	if err.Error() != previous.Error() {
+		return errLogChangesTooFast
 	}
 	return err
 }
