@@ -1,4 +1,4 @@
-//go:build linux && !race
+//go:build integration && linux && !race
 
 // This test does not run with the race detector, because it adds allocations of its own. Other systems differ in the
 // allocations of their system calls.

@@ -1,4 +1,4 @@
-//go:build !race
+//go:build integration && !race
 
 // These tests do not run with the race detector, because it adds allocations of its own.
 
