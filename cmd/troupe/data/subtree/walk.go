@@ -21,6 +21,11 @@ type visitedZnode struct {
 // cost estimates the memory that a znode's data and the entries of its children take.
 func (n *visitedZnode) cost() int { return int(n.stat.DataLength) + 100*int(n.stat.NumChildren) }
 
+// hasMetadataOf reports whether the ACL and the kind that have been read still hold at a later Stat.
+func (n *visitedZnode) hasMetadataOf(later wire.Stat) bool {
+	return n.stat.Czxid == later.Czxid && n.stat.Aversion == later.Aversion
+}
+
 // maxEagerCost is the largest cost of a znode that is read ahead. Larger ones wait until a visit needs the first of them.
 const maxEagerCost = 16 << 10
 
@@ -38,7 +43,7 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
 	w := &walker{Conn: c, skip: skip}
-	read := func(batch []*treewalk.Entry[*visitedZnode]) error { return w.readMetadata(ctx, batch) }
+	read := func(batch []*treewalk.Entry[*visitedZnode]) error { return w.readAhead(ctx, batch) }
 	return treewalk.Walk(&treewalk.Entry[*visitedZnode]{Path: root}, readBatch, read, func(e *treewalk.Entry[*visitedZnode]) error {
 		if e.Value.deferred {
 			if err := w.readDeferred(ctx); err != nil {
@@ -55,30 +60,16 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	})
 }
 
-// readMetadata reads the ACLs and kinds of znodes, and then the content of those that are small.
-func (w *walker) readMetadata(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
-	var requests []wire.Request
+// readAhead reads the metadata of znodes, and then the content of those that are small.
+func (w *walker) readAhead(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
 	for _, e := range batch {
-		if !w.serverIsKeeper { // see readContent
-			requests = append(requests, &wire.GetACL{Path: e.Path})
-		}
-		if w.serverIsTroupe {
-			requests = append(requests, &wire.GetNodeKind{Path: e.Path})
-		}
+		e.Value = &visitedZnode{Node: Node{Path: e.Path}}
 	}
-	replies, err := w.read(ctx, requests)
-	if err != nil {
+	if err := w.readMetadata(ctx, batch); err != nil {
 		return err
 	}
 	var small []*treewalk.Entry[*visitedZnode]
-	each := len(replies) / len(batch)
-	for i, e := range batch {
-		e.Value = &visitedZnode{Node: Node{Path: e.Path}}
-		for _, r := range replies[i*each : (i+1)*each] {
-			if err := w.take(e, r); err != nil {
-				return err
-			}
-		}
+	for _, e := range batch {
 		e.Value.deferred = e.Value.cost() > maxEagerCost
 		if e.Value.deferred {
 			w.deferred = append(w.deferred, e)
@@ -87,6 +78,26 @@ func (w *walker) readMetadata(ctx context.Context, batch []*treewalk.Entry[*visi
 		}
 	}
 	return w.readContent(ctx, small)
+}
+
+// readMetadata reads the ACLs and kinds of znodes.
+func (w *walker) readMetadata(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
+	if w.serverIsKeeper { // see readContent
+		return nil
+	}
+	var requests []wire.Request
+	var of []*treewalk.Entry[*visitedZnode]
+	for _, e := range batch {
+		requests, of = append(requests, &wire.GetACL{Path: e.Path}), append(of, e)
+		if w.serverIsTroupe {
+			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
+		}
+	}
+	replies, err := w.read(ctx, requests)
+	for i := 0; err == nil && i < len(of); i++ {
+		err = w.take(of[i], replies[i])
+	}
+	return err
 }
 
 // readDeferred reads the content of the next large znodes, at least of one.
@@ -102,7 +113,8 @@ func (w *walker) readDeferred(ctx context.Context) error {
 	return err
 }
 
-// readContent reads the data and the children of znodes.
+// readContent reads the data and the children of znodes. It reads outdated metadata again, or a secret could be copied with
+// the open ACL that its znode had before.
 func (w *walker) readContent(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
 	var requests []wire.Request
 	var of []*treewalk.Entry[*visitedZnode]
@@ -119,13 +131,20 @@ func (w *walker) readContent(ctx context.Context, batch []*treewalk.Entry[*visit
 		}
 	}
 	replies, err := w.read(ctx, requests)
+	var outdated []*treewalk.Entry[*visitedZnode]
 	for i := 0; err == nil && i < len(of); i++ {
+		if data, ok := replies[i].body.(*wire.DataReply); ok && !of[i].Value.hasMetadataOf(data.Stat) {
+			outdated = append(outdated, of[i])
+		}
 		if acl, ok := keeperACL(replies[i]); ok && requests[i].Op() == wire.OpGetACL {
 			replies[i] = reply{body: &wire.ACLReply{ACL: acl.ACL, Stat: of[i].Value.stat}}
 		}
 		err = w.take(of[i], replies[i])
 	}
-	return err
+	if err != nil || len(outdated) == 0 {
+		return err
+	}
+	return w.readMetadata(ctx, outdated)
 }
 
 // take adds what a reply says to its znode.
