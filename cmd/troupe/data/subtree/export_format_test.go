@@ -124,6 +124,16 @@ func TestRead_ErrorHasLineNumber(t *testing.T) {
 	}
 }
 
+func TestRead_RefusesUTF16ThatEndsWithHalfACharacter(t *testing.T) {
+	text := []byte{0xff, 0xfe}
+	for _, c := range []byte("/a:\n  acl: world:anyone:r\n  data: abc") {
+		text = append(text, c, 0)
+	}
+	if got, err := parse(text[:len(text)-1]); !errors.Is(err, errPartialUTF16) {
+		t.Errorf("got %+v, %v, want %v", got, err, errPartialUTF16)
+	}
+}
+
 func TestRead_ErrorLineNumberIsCorrectInLargeFile(t *testing.T) {
 	var nodes []Node
 	for i := range 5 {

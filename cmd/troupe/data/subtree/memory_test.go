@@ -137,6 +137,8 @@ func TestSplitExport_SplitsEveryLayoutBetweenZnodes(t *testing.T) {
 		{name: "JSON in one line", text: text("{", jsonZnode, ",", "}"), lastLine: 1},
 		{name: "JSON in lines", text: text("{\r\n", jsonZnode, ",\r\n", "\r\n}\r\n"), lastLine: znodes + 1},
 		{name: "YAML in braces", text: text("# not JSON\n{\n", jsonZnode, ",\n", "}"), lastLine: znodes + 2, isWhole: true},
+		{name: "comments in braces", text: text("{\n", jsonZnode, ", # a comment\n", "}"), lastLine: znodes + 1, isWhole: true},
+		{name: "a brace in a comment", text: "# {\n" + plain, lastLine: 3*znodes - 1},
 	} {
 		largest := 0
 		err := splitExport(strings.NewReader(layout.text), func(chunk []byte) error { largest = max(largest, len(chunk)); return nil })

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"regexp"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -23,30 +24,40 @@ var maxFileBytes int64 = 1 << 30
 
 var errFileTooLarge = errors.New("the file exceeds 1 GiB: export and import smaller subtrees")
 
-// limitedReader fails once its source has exceeded maxFileBytes.
-type limitedReader struct {
-	in   io.Reader
-	read int64
+var errPartialUTF16 = errors.New("the file is truncated, or only a part of it is UTF-16: save the whole file as UTF-8")
+
+// checkedReader fails once its source has exceeded maxFileBytes. It also fails if UTF-16 ends with half a character, which
+// the decoder would replace with U+FFFD.
+type checkedReader struct {
+	in      io.Reader
+	read    int64
+	isUTF16 bool
 }
 
-func (l *limitedReader) Read(b []byte) (int, error) {
-	if l.read > maxFileBytes {
+func (c *checkedReader) Read(b []byte) (int, error) {
+	if c.read > maxFileBytes {
 		return 0, errFileTooLarge
 	}
-	n, err := l.in.Read(b)
-	l.read += int64(n)
+	n, err := c.in.Read(b)
+	if c.read == 0 && n > 0 {
+		c.isUTF16 = b[0] == 0xfe || b[0] == 0xff // a byte order mark, since UTF-8 has neither byte
+	}
+	c.read += int64(n)
+	if err == io.EOF && c.isUTF16 && c.read%2 != 0 {
+		return n, errPartialUTF16
+	}
 	return n, err
 }
 
 // textReader reads a file in UTF-8, or in UTF-16 with a byte order mark. Guessing another encoding could change data.
 func textReader(in io.Reader) io.Reader {
-	limited := &limitedReader{in: in}
+	checked := &checkedReader{in: in}
 	if f, ok := in.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && info.Size() > maxFileBytes {
-			limited.read = info.Size() // fail at once
+			checked.read = info.Size() // fail at once
 		}
 	}
-	return transform.NewReader(limited, unicode.BOMOverride(transform.Nop))
+	return transform.NewReader(checked, unicode.BOMOverride(transform.Nop))
 }
 
 // splitExport passes a file to parse in chunks, each a YAML mapping of whole znodes.
@@ -105,20 +116,21 @@ func splitJSON(in io.Reader, pending *bytes.Buffer, parse func(chunk []byte) err
 	}
 }
 
-// lastZnodeStart returns the offset of the last line after from that begins with a znode's path, or 0.
+// flowMappingStart matches YAML in braces, of which a part is not valid on its own.
+var flowMappingStart = regexp.MustCompile(`^(\s|---|[#%][^\r\n]*[\r\n])*\{`)
+
+// lastZnodeStart returns the offset of the last line after from that begins with a znode's path, or 0 if the text cannot be
+// split there.
 func lastZnodeStart(text []byte, from int) int {
+	if flowMappingStart.Match(text) {
+		return 0
+	}
 	for i := len(text) - 2; i > from; i-- {
 		if text[i-1] != '\n' && text[i-1] != '\r' {
 			continue
 		}
-		if text[i] == '/' {
+		if start := string(text[i : i+2]); text[i] == '/' || start == `"/` || start == `'/` || start == "? " {
 			return i
-		}
-		if start := string(text[i : i+2]); start == `"/` || start == `'/` || start == "? " {
-			before := bytes.TrimRight(text[:i], " \t\r\n")
-			if inBraces := bytes.HasSuffix(before, []byte(",")) || bytes.HasSuffix(before, []byte("{")); !inBraces {
-				return i
-			}
 		}
 	}
 	return 0
