@@ -36,7 +36,7 @@ func (c *Client) WatchChanges(ctx context.Context, root string) iter.Seq2[[]Chan
 		watch(ctx, watcher, root, math.MaxInt, unchanged, func(conn *connection, changed []string) (changes []Change, err error) {
 			current := map[string]revision{}
 			err = readChanged(ctx, conn, root, changed, func(znode string, r *reading) {
-				now := revision{r.stat.Czxid, r.stat.Version}
+				now := revision{r.stat.Mzxid, r.stat.Version}
 				if before, exists := known[znode]; !exists || before != now {
 					changes = append(changes, Change{znode, Value{Exists: true, Data: r.data, Version: now.version}})
 				}
@@ -67,10 +67,10 @@ func (c *Client) WatchChanges(ctx context.Context, root string) iter.Seq2[[]Chan
 	}
 }
 
-// revision tells a znode's value from every other that the znode has had.
+// revision tells a znode's value from every other that the znode has had. The version alone repeats after a restore.
 type revision struct {
-	created wire.Zxid
-	version int32
+	modified wire.Zxid
+	version  int32
 }
 
 // readChanged visits those of the changed znodes that exist. If changed is nil, it watches and reads the whole subtree.
