@@ -81,6 +81,19 @@ func TestClaim_ALocalSessionOfAnotherServerIsAbandonedBeforeItsClientIsTold(t *t
 	refused(7).expect("recheck 7") // an expired global session costs no record
 }
 
+// A server that lags behind the client learns only after a sync that it does not know the session.
+func TestClaim_ALocalSessionIsAbandonedByAServerThatLagged(t *testing.T) {
+	r := reconnecting(t, 1<<15, true, sessions.LeaderInfo{})
+	r.limits.LocalSessions = true
+	r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.ClientAhead}, nil)
+	do := r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}, nil)
+	if _, asks := do[0].(*sessions.Admit); !asks {
+		t.Fatalf("got %+v, want a request for the local session", do[0])
+	}
+	r.do = r.OnSessionRefused(nil)
+	r.expect("order 0", "recheck 32768")
+}
+
 // The servers issue passwords of exactly wire.PasswordSize bytes. A longer one is nobody's, and would only fill the log.
 func TestClaim_ALocalSessionIsAbandonedOnlyForAPasswordOfTheRealSize(t *testing.T) {
 	for size, want := range map[int][]string{wire.PasswordSize: {"order 0", "recheck 32768"}, wire.PasswordSize + 1: {"recheck 32768"}} {

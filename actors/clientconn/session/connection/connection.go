@@ -173,6 +173,7 @@ func (c *Conn) validationRequest() responder.Connect {
 // Both the tree and the leader validate the session. Only the tree has its password, which must be checked before the
 // session moves here. Only the leader knows whether the session is being expired.
 func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effect {
+	mayBeLocal := v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions
 	switch {
 	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry && c.state != ConfirmingExpiry:
 		return do
@@ -184,11 +185,11 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 		return c.closeUnusedSession(v.Created, false, do)
 	case v.ConnectVerdict == responder.Accepted:
 		return c.requestVerifiedSession(v, do)
-	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
+	case mayBeLocal && (c.state == VerifyingSession || c.state == ReverifyingAfterSync):
 		return c.requestSession(true, do)
 	case c.state == VerifyingSession:
 		return c.revalidate(ReverifyingAfterSync, do)
-	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
+	case mayBeLocal && c.state == RecheckingExpiry:
 		return c.resumeLocalSession(do)
 	case v.ConnectVerdict == responder.ClientAhead:
 		return c.stop(closeWithReason(ClientSeenLaterZxid, "zxid", c.connectRequest.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
