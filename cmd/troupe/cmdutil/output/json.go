@@ -50,7 +50,7 @@ func PrintSuccess(w io.Writer, fields any) error {
 		return PrintJSON(w, ResultOf(nil))
 	}
 	if long, ok := fields.(LongResult); ok {
-		return printLong(w, `{"ok":true,`+strings.TrimSuffix(rest, "}"), long)
+		return printLong(w, "{"+strings.TrimSuffix(rest, "}"), long)
 	}
 	return PrintJSON(w, json.RawMessage(`{"ok":true,`+rest))
 }
@@ -61,7 +61,8 @@ type LongResult interface {
 	JSONArray() (name string, each func(print func(any)) error)
 }
 
-// printLong prints the beginning of a JSON object, and the result's array as its last field.
+// printLong prints the beginning of a JSON object, the result's array, and the fields of a Result. Those come last, because
+// reading the array can fail after a part of it was printed.
 func printLong(w io.Writer, beginning string, result LongResult) (err error) {
 	out, separator := bufio.NewWriter(w), ""
 	name, each := result.JSONArray()
@@ -71,8 +72,13 @@ func printLong(w io.Writer, beginning string, result LongResult) (err error) {
 		fmt.Fprint(out, separator, EscapeJSONForTerminal(string(b)))
 		separator, err = ",", cmp.Or(err, failed)
 	})
-	fmt.Fprintln(out, "]}")
-	return cmp.Or(err, unread, out.Flush())
+	err = cmp.Or(err, unread)
+	outcome, _ := json.Marshal(ResultOf(err)) // a Result has only strings and a bool
+	fmt.Fprintf(out, "],%s\n", EscapeJSONForTerminal(string(outcome[1:])))
+	if err = cmp.Or(err, out.Flush()); err != nil {
+		return &ExitError{Status: 1, Err: err} // no second object must follow
+	}
+	return nil
 }
 
 // BindJSON adds the flag --json. Package commands prints the object of a command that fails.
