@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -32,9 +33,10 @@ type directory struct {
 
 // content is a file of a directory: either bytes in memory, or a reference to the file on disk.
 type content struct {
-	bytes   []byte
-	onDisk  bool
-	journal *frozenJournal // set for a journal on disk
+	bytes    []byte
+	onDisk   bool
+	journal  *frozenJournal    // set for a journal on disk
+	detached *io.SectionReader // replaces the file on disk after DetachableView.Detach
 }
 
 func (v *View) newDirectory(path string) *directory {
@@ -153,15 +155,17 @@ func (d *directory) Open(fd storage.FileDesc) (storage.Reader, error) {
 	switch {
 	case c == nil:
 		return nil, &fs.PathError{Op: "open", Path: filepath.Join(d.path, fd.String()), Err: fs.ErrNotExist}
+	case c.detached != nil:
+		return reader{io.NewSectionReader(c.detached, 0, c.detached.Size())}, nil
 	case c.journal != nil:
 		return c.journal.open()
 	case c.onDisk:
 		return os.Open(filepath.Join(d.path, fd.String()))
 	}
-	return reader{bytes.NewReader(c.bytes)}, nil
+	return reader{io.NewSectionReader(bytes.NewReader(c.bytes), 0, int64(len(c.bytes)))}, nil
 }
 
-type reader struct{ *bytes.Reader }
+type reader struct{ *io.SectionReader }
 
 // Close implements io.Closer.
 func (reader) Close() error { return nil }

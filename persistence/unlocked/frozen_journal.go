@@ -52,21 +52,28 @@ func (j *frozenJournal) open() (storage.Reader, error) {
 	return struct {
 		*io.SectionReader
 		io.Closer
-	}{io.NewSectionReader(zeroAfter{f, j.dataEnd}, 0, j.size), f}, nil
+	}{j.readFrom(f), f}, nil
+}
+
+// readFrom returns the journal's content, given its file or a copy.
+func (j *frozenJournal) readFrom(file io.ReaderAt) *io.SectionReader {
+	return io.NewSectionReader(zeroAfter{file: file, path: j.path, end: j.dataEnd}, 0, j.size)
 }
 
 // zeroAfter reads a file up to an offset, and zeros from there on.
 type zeroAfter struct {
-	file *os.File
+	file io.ReaderAt
+	path string
 	end  int64
 }
 
 func (z zeroAfter) ReadAt(b []byte, offset int64) (int, error) {
-	n, err := z.file.ReadAt(b[:min(int64(len(b)), max(z.end-offset, 0))], offset)
-	if err == io.EOF { // the server shortens a file to remove it, which must not look like the end of the log
-		err = &fs.PathError{Op: "read", Path: z.file.Name(), Err: fs.ErrNotExist}
-	}
-	if err != nil {
+	wanted := int(min(int64(len(b)), max(z.end-offset, 0)))
+	n, err := z.file.ReadAt(b[:wanted], offset)
+	if n < wanted {
+		if err == io.EOF { // the server shortens a file to remove it, which must not look like the end of the log
+			err = &fs.PathError{Op: "read", Path: z.path, Err: fs.ErrNotExist}
+		}
 		return n, err
 	}
 	clear(b[n:])

@@ -20,7 +20,7 @@ import (
 )
 
 // maxReadAttempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
-const maxReadAttempts = 5
+const maxReadAttempts = 8
 
 // serverLog is the WAL of a server, with its last checkpoint.
 type serverLog struct {
@@ -44,28 +44,36 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
-	return retryWhileFilesChange(func() error { return openServerLog(dataDir, dataLogDir, isSetAside, use) })
-}
-
-var errLogChangesTooFast = errors.New("the server trims its log faster than it can be read: try again, or read a backup")
-
-// retryWhileFilesChange repeats a read that finds damage. A trimmed segment looks the same, but only real damage repeats identically.
-func retryWhileFilesChange(read func() error) error {
-	var previous, err error
+	// Reading in place takes no space, so the log is copied only after the server's writes have spoiled an attempt.
+	isServerWriting := false
 	for range maxReadAttempts {
-		previous = err
-		if err = read(); !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+		view, isDetached := unlocked.NewDetachable(), false
+		err = openServerLog(dataDir, dataLogDir, view.Options(), func(log *serverLog) error {
+			if isServerWriting {
+				if err := view.Detach(); err != nil {
+					return err
+				}
+				isDetached = true
+			}
+			log.isSetAside = isSetAside
+			return use(log)
+		})
+		err = errors.Join(err, view.Close())
+		looksDamaged := errors.Is(err, persistence.ErrDamaged) || errors.Is(err, fs.ErrNotExist)
+		if !looksDamaged || isDetached {
 			return err
 		}
+		isServerWriting = view.HasServerWritten()
 	}
-	if err.Error() != previous.Error() {
+	if isServerWriting {
 		return errLogChangesTooFast
 	}
 	return err
 }
 
-func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*serverLog) error) (err error) {
-	o := unlocked.New().Options()
+var errLogChangesTooFast = errors.New("the server changes its files faster than they can be opened: try again, or read a backup")
+
+func openServerLog(dataDir, dataLogDir string, o persistence.Options, use func(*serverLog) error) (err error) {
 	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
 	if err != nil {
 		return err
@@ -78,7 +86,7 @@ func openServerLog(dataDir, dataLogDir string, isSetAside bool, use func(*server
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	l := &serverLog{state: state, trimmed: log.TrimmedZxid(), committed: log.CommittedZxid(), isSetAside: isSetAside}
+	l := &serverLog{state: state, trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
 	if log.ClusterID() == "" {
 		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
