@@ -189,9 +189,16 @@ func TestSavedPlan_KeepsEveryByte(t *testing.T) {
 	}
 }
 
-func TestSavedPlan_OpensWithTheChecksumFirst(t *testing.T) {
-	plan := must(ParseSavedPlan(bytes.NewReader(must(os.ReadFile("testdata/checksum_first.plan")))))
-	if got := len(slices.Collect(plan.decisions)); got != 2 || len(plan.Nodes) != 2 {
-		t.Errorf("the plan has %d decisions and %d znodes, want 2 of each", got, len(plan.Nodes))
+func TestSavedPlan_OpensTheSamplesAndWritesTheChecksumLast(t *testing.T) {
+	want := string(must(os.ReadFile("testdata/checksum_last.plan")))
+	for _, sample := range []string{"testdata/checksum_first.plan", "testdata/checksum_last.plan"} {
+		plan := must(ParseSavedPlan(bytes.NewReader(must(os.ReadFile(sample)))))
+		if got := len(slices.Collect(plan.decisions)); got != 2 || len(plan.Nodes) != 2 {
+			t.Errorf("%s has %d decisions and %d znodes, want 2 of each", sample, got, len(plan.Nodes))
+		}
+		var written strings.Builder
+		if err := plan.Write(&written); err != nil || written.String() != want {
+			t.Errorf("%s is written as %s, %v; want %s", sample, &written, err, want)
+		}
 	}
 }
