@@ -2,6 +2,7 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -99,6 +100,12 @@ func (d *discoveryEndpoint) verifyRequest(ctx context.Context, q peerrpc.Caller,
 	question.Request = "" // clear the request, or the two servers would call each other back forever
 	back, err := d.o.Network.Requests().Discover(ctx, address, question)
 	switch {
+	// A request to join does not lift the hold. A server of a test system may have production's ensemble.address by mistake,
+	// and the call would then announce the copies to production.
+	case errors.Is(err, errSelfManagedDialHeld) && q.Info.Request == peermsg.RequestJoin:
+		return fmt.Errorf("the members have moved, and may be copies for a test system, so they do not dial their old address %s "+
+			"while any member is listed at an old address: give this server another address, "+
+			"or remove the members that will not return with 'troupe ensemble force-leave'", address)
 	case err != nil:
 		return fmt.Errorf("the leader cannot reach this server at %s: %w", address, err)
 	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:

@@ -186,6 +186,22 @@ func TestDiscoveryEndpoint_RefusesAJoinWithAnInvalidLine(t *testing.T) {
 	}
 }
 
+func TestDiscoveryEndpoint_ExplainsWhyAServerCannotJoinFromAHeldAddress(t *testing.T) {
+	d := &loadServer(t, threeVoters).discoveryEndpoint
+	members := parseMembership(t, threeVoters)
+	d.view.hold.current.Store(membership.Start{Last: members, Facts: membership.Facts{Self: 1, SelfManaged: true, File: members}}.Hold())
+	request := peermsg.NodeInfo{Request: peermsg.RequestJoin, ServerLine: "127.0.0.3:1:2"}
+	answer := d.answerDiscovery(t.Context(), peerrpc.Caller{Info: request, Authenticated: true})
+	for _, want := range []string{"old address 127.0.0.3:1", "troupe ensemble force-leave"} {
+		if !strings.Contains(answer.PendingReason, want) {
+			t.Errorf("got the reason %q, want %q in it", answer.PendingReason, want)
+		}
+	}
+	if answer.AssignedID != 0 || d.view.hold.CheckDial("127.0.0.3:1") == nil {
+		t.Errorf("the request has lifted the hold, or has got the id %d", answer.AssignedID)
+	}
+}
+
 func TestLostWritesReports_AreStoredAndShownUntilAcknowledged(t *testing.T) {
 	l := &loadServer(t, threeVoters).lostWritesReports
 	reports := []peermsg.LostWrites{{LossID: peermsg.LossID{Server: 2, Zxid: 5}}}
