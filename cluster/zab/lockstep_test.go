@@ -122,6 +122,21 @@ func TestLockstep_FewSynchronousWritersShareTheirBatches(t *testing.T) {
 	}
 }
 
+// While the first writer is alone, lockstep is suspended.
+func TestLockstep_ResumesWhenASecondWriterReturns(t *testing.T) {
+	hasPaused := false
+	m := writerModel{writers: 2, pause: func(writer int, r *rand.Rand) time.Duration {
+		if writer == 1 && !hasPaused {
+			hasPaused = true
+			return 200 * modelLatency
+		}
+		return aboutHalfALatency(writer, r)
+	}}
+	if got := m.run(t, true); 10*got.writes < 17*got.batches {
+		t.Errorf("%+v; want both writers in most batches", got)
+	}
+}
+
 func TestLockstep_DoesNotSlowDownOtherWriters(t *testing.T) {
 	secondPauses := func(pause time.Duration, oneIn int) func(int, *rand.Rand) time.Duration {
 		return func(writer int, r *rand.Rand) time.Duration {
