@@ -180,3 +180,17 @@ func TestPods_RunWithoutAPIAccess(t *testing.T) {
 	n.verify(3)
 	n.awaitMembers(3, 3)
 }
+
+// The chart's size of 1 may be stale, so only the API can tell an empty pod that it is alone.
+func TestPods_ASingleEmptyPodIsRefusedWhileTheAPIIsUnreachable(t *testing.T) {
+	n := newNamespace(t)
+	lift := n.limitPods(0)
+	n.install("replicas=1")
+	n.kubectl("set", "env", "statefulset/zk", "KUBERNETES_SERVICE_HOST=127.0.0.1") // where nothing listens in the pod
+	lift()
+	const remedy = "serviceAccount.automountServiceAccountToken=false"
+	n.awaitOutput(remedy, "logs", "zk-0", "--previous")
+	n.upgrade(remedy)
+	n.startWriter()
+	n.verify(1)
+}

@@ -62,3 +62,30 @@ func TestUpgrade_FromPreviousReleaseCanBeRolledBack(t *testing.T) {
 	n.verify(3)
 	n.checkWrites(podNames(3)...)
 }
+
+// Follows the changelog's steps for a release with logins, some of whose clients have no credentials yet.
+func TestUpgrade_WithLoginsCanKeepAnonymousClientsAndBeRolledBack(t *testing.T) {
+	require(t, *previousDir, "-previous names no release")
+	n := newNamespace(t)
+	n.writerFlags = []string{"-user=bob:first"}
+	n.helm(slices.Concat([]string{"install", "zk", n.releaseFile(*previousDir, "*-chart.tgz")},
+		sets(imageValues(*previousImage), smallRequests, "logins.users.bob=first"))...)
+	n.startWriter()
+	n.verify(3)
+	n.exec("zk-0", "zkCli.sh", "create", "/open", "value") // with zkCli's open ACL
+	anonymousRead := []string{"zkCli.sh", "-server", "zk:2181", "get", "/open"}
+
+	n.upgrade(imageValues(*image), "admin.superUsersOnly=true", "config.sessionRequireClientSASLAuth=false")
+	n.verify(3)
+	n.contains("an anonymous read", n.exec("writer", anonymousRead...), "value")
+
+	n.upgrade("config.sessionRequireClientSASLAuth=null")
+	n.verify(3)
+	_, err := n.tryExec("writer", anonymousRead...)
+	n.refused(err, "authenticat")
+
+	n.step("roll back")
+	n.helm("rollback", "zk", "1")
+	n.verify(3)
+	n.contains("an anonymous read", n.exec("writer", anonymousRead...), "value")
+}
