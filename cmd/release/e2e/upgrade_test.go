@@ -79,7 +79,7 @@ func TestUpgrade_WithLoginsCanKeepAnonymousClientsAndBeRolledBack(t *testing.T) 
 	n.verify(3)
 	n.contains("an anonymous read", n.exec("writer", anonymousRead...), "value")
 
-	n.upgrade("config.sessionRequireClientSASLAuth=null")
+	n.upgrade("config.sessionRequireClientSASLAuth=true")
 	n.verify(3)
 	_, err := n.tryExec("writer", anonymousRead...)
 	n.refused(err, "authenticat")
