@@ -46,6 +46,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	}
 	// Reading in place takes no space, so the log is copied only after the server's writes have spoiled an attempt.
 	isServerWriting := false
+	failures := make(map[string]bool)
 	for range maxReadAttempts {
 		view, isDetached := unlocked.NewDetachable(), false
 		err = openServerLog(dataDir, dataLogDir, view.Options(), func(log *serverLog) error {
@@ -64,8 +65,10 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 			return err
 		}
 		isServerWriting = view.HasServerWritten()
+		failures[err.Error()] = true
 	}
-	if isServerWriting {
+	// Damage can prevent the opening, and so the copy. It fails every attempt alike, but the server removes a file only once.
+	if isServerWriting && len(failures) > 1 {
 		return errLogChangesTooFast
 	}
 	return err

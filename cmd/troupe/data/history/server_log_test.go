@@ -18,7 +18,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// runningServer has a server's files open, with small segments.
+// runningServer has a server's files open, by default with small segments.
 type runningServer struct {
 	t     *testing.T
 	dir   string
@@ -27,9 +27,11 @@ type runningServer struct {
 	tree  *znode.Tree
 }
 
-func newRunningServer(t *testing.T) *runningServer {
+func newRunningServer(t *testing.T) *runningServer { return newServerWithSegments(t, 4<<10) }
+
+func newServerWithSegments(t *testing.T, segmentBytes int64) *runningServer {
 	dir := t.TempDir()
-	state, log, _, err := persistence.Open(dir, dir, persistence.Options{SegmentBytes: 4 << 10, NoSync: true})
+	state, log, _, err := persistence.Open(dir, dir, persistence.Options{SegmentBytes: segmentBytes, NoSync: true})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, errors.Join(log.Close(), state.Close())) })
 	s := &runningServer{t: t, dir: dir, state: state, log: log, tree: znode.New()}
@@ -104,6 +106,22 @@ func TestWithServerLog_ReportsDamageWhetherOrNotTheServerWrites(t *testing.T) {
 		if !errors.Is(err, persistence.ErrDamaged) {
 			t.Errorf("server is writing: %t: error = %v, want ErrDamaged", isWriting, err)
 		}
+	}
+}
+
+func TestWithServerLog_ReportsAMissingTableOfAServerThatWrites(t *testing.T) {
+	s := newServerWithSegments(t, 1<<30) // so that the server itself creates and removes no file
+	tables, err := filepath.Glob(s.dir + "/*/state/*.ldb")
+	require.NoError(t, err)
+	require.NoError(t, os.Remove(tables[0]))
+
+	result := make(chan error, 1)
+	go func() { result <- withServerLog(s.dir, s.dir, func(*serverLog) error { return nil }) }()
+	for len(result) == 0 {
+		s.write(&wire.Delete{Path: "/missing"})
+	}
+	if err := <-result; !errors.Is(err, persistence.ErrDamaged) {
+		t.Errorf("error = %v, want ErrDamaged", err)
 	}
 }
 
