@@ -34,7 +34,6 @@ func TestProcedures_NoneUndoesAnEarlierOne(t *testing.T) {
 	}
 	// The last procedure of the random order needs one after it, too.
 	o.perform(procedure{name: "add a user", run: (*operator).addUser})
-	o.onServer("zk1", o.upgradeSteps()[6])
 }
 
 // procedure is a task from the manual. It leaves the writers running, or retires them.
@@ -271,7 +270,11 @@ func (o *operator) rotatePassword(user string) {
 	o.configureClients()
 	listSessions := substitute(o.t, steps[2], "app", user)
 	if user == "app" { // the writers' user
-		wantInOrder(o.t, o.onAdmin(listSessions), "sasl:app (old password)")
+		listed := "sasl:app"
+		if o.upgraded { // the previous release does not record which password a connection has used
+			listed += " (old password)"
+		}
+		wantInOrder(o.t, o.onAdmin(listSessions), listed)
 		o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
 	}
 	o.push(substitute(o.t, steps[3], "app", user))
