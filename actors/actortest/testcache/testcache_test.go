@@ -52,7 +52,7 @@ func TestDisable_BrokenProgramFailsATestThatHasPassed(t *testing.T) {
 	}
 	source, err := os.ReadFile("testcache.go")
 	require.NoError(t, err)
-	write("go.mod", "module example.org/app\n\ngo 1.26\n")
+	write("go.mod", "module example.org/app\n\ngo 1.27\n")
 	write("testcache/testcache.go", string(source))
 	write("disabled/program_test.go", fmt.Sprintf(testOfProgram, true))
 	write("control/program_test.go", fmt.Sprintf(testOfProgram, false))

@@ -26,8 +26,8 @@ func zooKeeperArtifacts(version string) []string {
 		"commons-cli:commons-cli:1.5.0",
 		"io.dropwizard.metrics:metrics-core:4.1.12.1",
 		"org.xerial.snappy:snappy-java:1.1.10.5",
-		"org.slf4j:slf4j-api:2.0.13", // with the one that releases before 3.9 bring, nothing would be logged
-		"org.slf4j:slf4j-simple:2.0.13",
+		"org.slf4j:slf4j-api:2.0.20", // with the one that releases before 3.9 bring, nothing would be logged
+		"org.slf4j:slf4j-simple:2.0.20",
 	}
 	if version == NewestApacheVersion { // Netty is an optional dependency since 3.10, but TLS needs it
 		list = append(list, "io.netty:netty-handler:4.1.138.Final", "io.netty:netty-transport-classes-epoll:4.1.138.Final")

@@ -12,7 +12,7 @@ import (
 )
 
 // ClickHouseVersion is the release of the Python package chdb-core, which is ClickHouse's engine. It takes 550 MB.
-const ClickHouseVersion = "26.11.1"
+const ClickHouseVersion = "26.12.0"
 
 // PythonPackage installs a package without its dependencies into the user's cache, once, and returns the directory for
 // PYTHONPATH.

@@ -116,7 +116,7 @@ func TestRealService_SmallImitations(t *testing.T) {
 func expectJavaServicePasses(t *testing.T, name string, artifacts ...string) {
 	t.Helper()
 	jars := servertest.MavenClassPath(t, name+"-service",
-		append(artifacts, "org.apache.curator:curator-x-discovery:5.9.0", "org.slf4j:slf4j-api:2.0.13", "org.slf4j:slf4j-simple:2.0.13")...)
+		append(artifacts, "org.apache.curator:curator-x-discovery:5.9.0", "org.slf4j:slf4j-api:2.0.20", "org.slf4j:slf4j-simple:2.0.20")...)
 	classes, err := servertest.CompileJava(filepath.Join("testdata", name), jars)
 	require.NoError(t, err)
 	cmd := chaosCommand(t, lightLoad+"--service --strict --patience 5m", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Duser.home=.",
@@ -132,7 +132,7 @@ func TestRealService_Curator(t *testing.T) {
 
 func TestRealService_Dubbo(t *testing.T) {
 	skipUnlessRealServices(t)
-	expectJavaServicePasses(t, "dubbo", "org.apache.dubbo:dubbo:3.3.6")
+	expectJavaServicePasses(t, "dubbo", "org.apache.dubbo:dubbo:3.3.7")
 }
 
 func TestRealService_Kafka(t *testing.T) {
