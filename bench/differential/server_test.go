@@ -94,9 +94,9 @@ func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec)
 		following = e.Followers(ctx)
 	}
 	return ServerAddrs{homeServer: e.Servers[following[0]].Addr, otherServer: e.Servers[following[1]].Addr,
-			leader: e.Servers[leading].Addr}, func() error {
-			return errors.Join(e.Servers[following[1]].Kill(), e.Servers[leading].Kill())
-		}
+		leader: e.Servers[leading].Addr}, func() error {
+		return errors.Join(e.Servers[following[1]].Kill(), e.Servers[leading].Kill())
+	}
 }
 
 func killAfter(t *testing.T, kill func() error) {

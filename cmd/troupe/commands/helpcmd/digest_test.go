@@ -41,8 +41,8 @@ func TestDigest_ReadsAuthFileInUTF8AndUTF16(t *testing.T) {
 	for text, refusal := range map[string]string{
 		login + "\r\n": "", "\ufeff" + login: "", "\n  " + login + "\n \t\n": "",
 		"\xff\xfe" + strings.Join(strings.Split(login+"\r\n", ""), "\x00") + "\x00": "",
-		"\ndigest:super:hunter2\xe9\n":                                              "line 2 is not valid UTF-8",
-		"":                                                                          "has no credentials", " \n": "has no credentials", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
+		"\ndigest:super:hunter2\xe9\n": "line 2 is not valid UTF-8",
+		"":                             "has no credentials", " \n": "has no credentials", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
 	} {
 		path := filepath.Join(t.TempDir(), "login")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
