@@ -25,6 +25,7 @@ func TestNodeInfo_HasANegativeLengthForZooKeeper(t *testing.T) {
 func TestClientHello_HasANegativeLengthForZooKeeper(t *testing.T) {
 	for range 64 {
 		near, far := net.Pipe()
+		//lint:ignore SA1019 nothing else sets the random of a ClientHello
 		go tls.Client(near, &tls.Config{ServerName: "old1", Rand: NewHelloRandom()}).Handshake() // it fails when far is closed
 		first := make([]byte, 16)
 		_, err := io.ReadFull(far, first)

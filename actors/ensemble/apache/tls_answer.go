@@ -65,6 +65,7 @@ func (c *observedConn) startTLS(settings *tls.Config) (*tls.Conn, error) {
 		sawCertificate = true
 		return verify(state)
 	}
+	//lint:ignore SA1019 nothing else sets the random of a ClientHello
 	settings.Rand = peermsg.NewHelloRandom()
 	client := tls.Client(c, settings)
 	err := client.Handshake()

@@ -153,6 +153,7 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 		own = s.stores.Current().Keys
 	}
 	return &tls.Config{
+		//lint:ignore SA1019 nothing else sets the random of a ClientHello
 		Rand:                   peermsg.NewHelloRandom(), // the peer may be an Apache ZooKeeper server
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           own,
