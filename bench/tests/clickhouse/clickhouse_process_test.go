@@ -135,7 +135,6 @@ const engineConfig = `<clickhouse>
   <zookeeper>%s<session_timeout_ms>40000</session_timeout_ms><operation_timeout_ms>40000</operation_timeout_ms></zookeeper>
   <send_crash_reports><enabled>false</enabled></send_crash_reports>
   <keeper_map_path_prefix>/maps</keeper_map_path_prefix>
-  <user_defined_zookeeper_path>/clickhouse/functions</user_defined_zookeeper_path>
   <workload_zookeeper_path>/clickhouse/workloads</workload_zookeeper_path>
   <named_collections_storage><type>zookeeper</type><path>/clickhouse/collections</path></named_collections_storage>
   <allow_experimental_transactions>1</allow_experimental_transactions>

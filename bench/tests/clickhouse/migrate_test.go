@@ -104,7 +104,6 @@ func TestClickHouse_KeepsWorkingAfterMigration(t *testing.T) {
 		create table d.k (k UInt64, v String) engine=KeeperMap('/😀') primary key k
 		insert into d.k select number, toString(number) from numbers(100)
 		create table d.t (a UInt64) engine=ReplicatedMergeTree('/clickhouse/t', 'r1') order by a
-		create function next as x -> x+1
 		create named collection c as a=1
 		select generateSerialID('s') from numbers(3) => 0 1 2`)
 	require.NoError(t, before.child.Kill())
@@ -112,7 +111,6 @@ func TestClickHouse_KeepsWorkingAfterMigration(t *testing.T) {
 	startEngineIn(t, dir, to).play(`
 		select count(), sum(k) from d.k => 100 4950
 		insert into d.k values (100, 'new')
-		select next(2) ~> 3
 		select name from system.named_collections ~> c
 		select generateSerialID('s') => 3
 		create table d.u (a UInt64) engine=ReplicatedMergeTree('/clickhouse/t', 'r2') order by a`)

@@ -49,10 +49,15 @@ func writeFrame(w io.Writer, frame []byte) error {
 // isPingOrEvent reports whether a frame after the handshake is a ping or a watch event.
 func isPingOrEvent(frame []byte) bool { return int32(binary.BigEndian.Uint32(frame)) < 0 }
 
-// recorder proxies one connection to a server, and records its frames.
+// recorder proxies connections to a server, and records their frames. The engine replaces its first session, which it
+// opens before it has loaded its UUID.
 type recorder struct {
-	addr   string
-	lock   sync.Mutex
+	addr        string
+	lock        sync.Mutex
+	connections []*recordedConn
+}
+
+type recordedConn struct {
 	frames [2][][]byte // requests and replies
 	failed error
 }
@@ -64,28 +69,34 @@ func newRecorder(t *testing.T, server string) *recorder {
 	t.Cleanup(func() { l.Close() })
 	r := &recorder{addr: l.Addr().String()}
 	go func() {
-		from, err := l.Accept()
-		if err != nil {
-			return // the test has ended
+		for {
+			from, err := l.Accept()
+			if err != nil {
+				return // the test has ended
+			}
+			to, err := net.Dial("tcp", server)
+			if err != nil {
+				from.Close() // close the connection, so that ClickHouse sees the failure
+				return
+			}
+			c := new(recordedConn)
+			r.lock.Lock()
+			r.connections = append(r.connections, c)
+			r.lock.Unlock()
+			go r.pass(c, from, to, 0)
+			go r.pass(c, to, from, 1)
 		}
-		to, err := net.Dial("tcp", server)
-		if err != nil {
-			from.Close() // close the connection, so that ClickHouse sees the failure
-			return
-		}
-		go r.pass(from, to, 0)
-		r.pass(to, from, 1)
 	}()
 	return r
 }
 
-func (r *recorder) pass(from, to net.Conn, direction int) {
+func (r *recorder) pass(c *recordedConn, from, to net.Conn, direction int) {
 	defer to.Close()
 	for first := true; ; first = false {
 		frame, err := readFrame(from)
 		r.lock.Lock()
 		if err == nil && (first || !isPingOrEvent(frame)) {
-			r.frames[direction] = append(r.frames[direction], frame)
+			c.frames[direction] = append(c.frames[direction], frame)
 		}
 		r.lock.Unlock()
 		if err == nil {
@@ -93,21 +104,30 @@ func (r *recorder) pass(from, to net.Conn, direction int) {
 		}
 		if err != nil {
 			r.lock.Lock()
-			r.failed = err
+			c.failed = err
 			r.lock.Unlock()
 			return
 		}
 	}
 }
 
-// exchanges returns the recorded requests that have their reply. The connection must still be open.
+// exchanges returns the recorded requests that have their reply. An empty exchange separates two connections. There must
+// be at most two, and the last must still be open.
 func (r *recorder) exchanges(t *testing.T) (all []exchange) {
 	t.Helper()
 	r.lock.Lock()
 	defer r.lock.Unlock()
-	require.NoError(t, r.failed)
-	for i, reply := range r.frames[1] {
-		all = append(all, exchange{r.frames[0][i], reply})
+	if n := len(r.connections); n != 1 && n != 2 {
+		t.Fatalf("ClickHouse has opened %d connections, want 1 or 2", n)
+	}
+	require.NoError(t, r.connections[len(r.connections)-1].failed)
+	for n, c := range r.connections {
+		if n > 0 {
+			all = append(all, exchange{})
+		}
+		for i, reply := range c.frames[1] {
+			all = append(all, exchange{c.frames[0][i], reply})
+		}
 	}
 	return all
 }
@@ -143,10 +163,14 @@ func TestRecording_RepliesMatchRecordedSession(t *testing.T) {
 	frames, err := gzip.NewReader(bytes.NewReader(packed))
 	require.NoError(t, err)
 	s := startStandalone(t)
-	c, err := net.Dial("tcp", s.Addr)
-	require.NoError(t, err)
-	defer c.Close()
-	require.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
+	dial := func() net.Conn {
+		c, err := net.Dial("tcp", s.Addr)
+		require.NoError(t, err)
+		t.Cleanup(func() { c.Close() })
+		require.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
+		return c
+	}
+	c := dial()
 	seen := map[wire.OpCode]bool{}
 	for i := 0; ; i++ {
 		request, err := readFrame(frames)
@@ -154,7 +178,12 @@ func TestRecording_RepliesMatchRecordedSession(t *testing.T) {
 			break
 		}
 		want, err2 := readFrame(frames)
-		require.NoError(t, errors.Join(err, err2, writeFrame(c, request)))
+		require.NoError(t, errors.Join(err, err2))
+		if len(request) == 0 {
+			c, i = dial(), -1
+			continue
+		}
+		require.NoError(t, writeFrame(c, request))
 		got, err := readFrame(c)
 		for err == nil && i > 0 && isPingOrEvent(got) {
 			got, err = readFrame(c)

@@ -30,7 +30,7 @@ drop table d.t sync
 drop table d.k sync`
 
 // allFeaturesSQL is a list of statements that uses each kind of data that ClickHouse stores in Keeper, and leaves one of
-// each.
+// each. Functions are missing, because the embedded engine stores them on its disk.
 const allFeaturesSQL = `
 create database d engine=Atomic
 create table d.k (k UInt64, v String) engine=KeeperMap('/k') primary key k
@@ -48,8 +48,6 @@ drop table d.gone sync
 create table d.t (a UInt64) engine=ReplicatedMergeTree('/clickhouse/t', 'r1') order by a
 create table d.u (a UInt64) engine=ReplicatedMergeTree('/clickhouse/t', 'r2') order by a
 drop table d.u sync
-create function next as x -> x+1
-select next(2) ~> 3
 create named collection c as a=1
 alter named collection c set b=2
 select name, mapKeys(collection) from system.named_collections ~> c ['a','b']
@@ -70,7 +68,7 @@ func checkStoredZnodes(t *testing.T, addr string) {
 	t.Helper()
 	c := connect(t, addr, nil)
 	for path, want := range map[string]string{"/maps": "k", "/clickhouse/t/replicas": "r1",
-		"/clickhouse/functions": "function_next.sql", "/clickhouse/collections": "c.sql"} {
+		"/clickhouse/collections": "c.sql"} {
 		if names, _, err := c.Children(wait.Context(t), path, false); err != nil || strings.Join(names, " ") != want {
 			t.Errorf("%s has %q, %v; want %s", path, names, err, want)
 		}
