@@ -53,6 +53,15 @@ func TestParseExport_AliasesWorkAcrossChunks(t *testing.T) {
 	}
 }
 
+func TestParseExport_RefusesLargeJSONThatEndsAfterAZnode(t *testing.T) {
+	text := `{"/a": {"acl": "world:anyone:r", "data": "` + strings.Repeat("x", chunkBytes) + `"}`
+	for _, end := range []string{"", "\n", ","} {
+		if _, err := parse([]byte(text + end)); err == nil || !strings.Contains(err.Error(), "invalid YAML") {
+			t.Errorf("with %q at the end: error = %v, want invalid YAML", end, err)
+		}
+	}
+}
+
 func TestParseExport_ErrorsAreShortAndEscaped(t *testing.T) {
 	for _, text := range []string{"/a:\n  data: !%1b%5b2J x\n", strings.Repeat("x", 1000) + ": 1\n", "/a: [" + strings.Repeat("1,", 2*maxChunkTokens) + "]\n"} {
 		if _, err := parse([]byte(text)); err == nil || len(err.Error()) > 2*maxErrorLength || !printable(err.Error(), "") {

@@ -104,7 +104,8 @@ func splitJSON(in io.Reader, pending *bytes.Buffer, parse func(chunk []byte) err
 			return nil
 		}
 		text, comma := pending.Bytes(), d.InputOffset()-parsed
-		if comma < chunkBytes || text[comma] != ',' {
+		// More is also true if the file breaks off here.
+		if comma < chunkBytes || !bytes.HasPrefix(text[comma:], []byte(",")) {
 			continue
 		}
 		text[comma] = '}'
