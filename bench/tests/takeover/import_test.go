@@ -147,10 +147,13 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
+	native, err := filepath.Glob("/usr/lib/*/jni") // only Debian's own JVM finds the library of Debian's snappy-java
+	require.NoError(t, err)
 	for _, kind := range []string{"", "gz", "snappy"} {
 		t.Run("snapshots "+kind, func(t *testing.T) {
 			s := newSite(t, append(settings, "snapCount=400", "autopurge.purgeInterval=0")...)
-			s.apache("3.9.6", "-Dzookeeper.snapshot.compression.method="+kind, "-Dzookeeper.snapCount=400")
+			s.apache("3.9.6", "-Dzookeeper.snapshot.compression.method="+kind, "-Dzookeeper.snapCount=400",
+				"-Djava.library.path="+strings.Join(native, ":"))
 			stop := s.load(4)
 			s.snapshots(3)
 			require.NoError(s.T, s.Kill())

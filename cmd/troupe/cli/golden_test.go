@@ -134,6 +134,7 @@ func runZkCli(t *testing.T, classPath, server, script string) printed {
 	defer in.Close()
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), "java", "-Xmx128m", "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8",
+		"--sun-misc-unsafe-memory-access=allow", // or the JVM warns of Netty on the standard error
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", classPath, "org.apache.zookeeper.ZooKeeperMain", "-server", server)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, &out, &errs
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=C.UTF-8")
