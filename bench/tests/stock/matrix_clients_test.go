@@ -65,7 +65,7 @@ var driverKinds = []driverKind{
 		cmd.Env = append(cmd.Env, "PYTHONPATH="+packages)
 		return cmd
 	}},
-	{"aiozk", true, plaintext, pipDriver("aiozk", "aiozk", "0.32.0")},
+	{"aiozk", true, plaintext, pipDriver("python3", "aiozk", "aiozk", "0.32.0")},
 	{"rust", false, mTLSAndSASL, rustDriver},
 	{"node", false, plaintext, func(t *testing.T) *exec.Cmd {
 		modules, err := nodeModules(t.Context())
@@ -79,11 +79,11 @@ var driverKinds = []driverKind{
 		require.NoError(t, err)
 		return exec.Command(self, goDriverArg)
 	}},
-	{"clickhouse", false, security{mTLS: true}, pipDriver("clickhouse", "chdb-core", servertest.ClickHouseVersion)},
+	{"clickhouse", false, security{mTLS: true}, clickHouseDriver("clickhouse")},
 }
 
 // compressingClickHouse cannot run behind a wire checker, which does not decompress.
-var compressingClickHouse = driverKind{"clickhouse-lz4", false, security{mTLS: true}, pipDriver("clickhouse-lz4", "chdb-core", servertest.ClickHouseVersion)}
+var compressingClickHouse = driverKind{"clickhouse-lz4", false, security{mTLS: true}, clickHouseDriver("clickhouse-lz4")}
 
 func javaDriver(kind string) func(*testing.T) *exec.Cmd {
 	return javaDriverOn(servertest.ApacheVersion, kind)
@@ -100,11 +100,17 @@ func javaDriverOn(version, kind string) func(*testing.T) *exec.Cmd {
 	}
 }
 
-func pipDriver(kind, pkg, version string) func(*testing.T) *exec.Cmd {
+// clickHouseDriver runs the last engine that takes its functions from Keeper, which are the driver's cache. That engine
+// has no build for Python 3.15, so it runs on Debian's.
+func clickHouseDriver(kind string) func(*testing.T) *exec.Cmd {
+	return pipDriver(python, kind, "chdb-core", "26.11.1")
+}
+
+func pipDriver(interpreter, kind, pkg, version string) func(*testing.T) *exec.Cmd {
 	return func(t *testing.T) *exec.Cmd {
 		packages, err := servertest.PythonPackage(pkg, version)
 		servertest.RequireDependency(t, err)
-		cmd := exec.Command("python3", testdata(t, "matrix/driver.py"), kind)
+		cmd := exec.Command(interpreter, testdata(t, "matrix/driver.py"), kind)
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+packages, "PYTHONDONTWRITEBYTECODE=1")
 		return cmd
 	}
