@@ -14,7 +14,7 @@ import (
 // chaos runs "troupe chaos --workload recipes", and returns its output.
 func chaos(t *testing.T, binary, flags string, env ...string) (output string, err error) {
 	t.Helper()
-	// With this peerTimeout, a partitioned follower keeps answering reads for longer than a session lasts, as Apache ZooKeeper's does.
+	// With this peerTimeout, a partitioned follower believes in its leader for longer than a session lasts.
 	args := strings.Fields("chaos --workload recipes --network proxies --config peerTimeout=10000 " + flags)
 	cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", t.TempDir())...)
 	cmd.Env = append(os.Environ(), env...)

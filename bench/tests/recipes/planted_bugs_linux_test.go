@@ -25,7 +25,7 @@ type patch struct{ file, before, code string }
 // plantedBugs prove that the checks of "troupe chaos --workload recipes" work. They are planted with "go build -overlay",
 // because applications import package recipe.
 var plantedBugs = []struct {
-	name, fault, check string
+	name, flags, check string // flags begins with the fault
 	patches            []patch
 }{
 	// A holder stops only when a server says that its session has expired. The second patch disarms the watchdog of "troupe lock".
@@ -33,8 +33,9 @@ var plantedBugs = []struct {
 		{"lock.go", "l.cancel(errLeaseEnding)", "if PLANTED { l.mu.Unlock(); return }"},
 		{"lock.go", "return time.Now().Add(leaseUntil(l.lease.end()))", "if PLANTED { return time.Now().Add(time.Hour) }"},
 	}},
-	// A holder takes any reply as proof that its session is alive.
-	{"renews-with-read", "isolate-holder-server", "one-holder", []patch{
+	// A holder takes any reply as proof that its session is alive. Troupe's session leases make that true, but a
+	// partitioned follower of ZooKeeper answers reads for syncLimit ticks.
+	{"renews-with-read", "isolate-holder-server --target apache --heap 128m --network lan", "one-holder", []patch{
 		{"renewal.go", "_, err := conn.Multi(", "if PLANTED { _, err := conn.Exists(ctx, checked.znode, false); return err }"},
 	}},
 	// Tokens start again when the empty lock directory has been deleted.
@@ -106,7 +107,7 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
 			// A run ends at its first violation.
-			out, err := chaos(t, binary, "--for 2m --patience 40s --faults "+bug.fault, "TROUPE_PLANTED_BUG="+bug.name)
+			out, err := chaos(t, binary, "--for 2m --patience 40s --faults "+bug.flags, "TROUPE_PLANTED_BUG="+bug.name)
 			beforeAnyFault := strings.Contains(out, ": 0 faults") // as on a machine that is too busy for the session timeout
 			if err == nil || beforeAnyFault || !regexp.MustCompile(` `+bug.check+` +VIOLATED`).MatchString(out) {
 				t.Errorf("%v, want the check %s violated:\n%s", err, bug.check, out)
