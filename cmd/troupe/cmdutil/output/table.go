@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/clipperhouse/displaywidth"
-	"github.com/jedib0t/go-pretty/v6/table"
 )
 
 // Table is rows of cells, the header first.
@@ -54,14 +53,17 @@ func (t Table) FitToWidth(width int, dispensable []string) Table {
 	return t
 }
 
-// Write appends the table to a buffer.
+// Write appends the table to a buffer. It pads by the widths that FitToWidth measures. go-pretty would add up code points,
+// and so misalign emoji and decomposed Hangul.
 func (t Table) Write(b *bytes.Buffer) {
-	w := table.NewWriter()
-	w.SetStyle(table.Style{Box: table.BoxStyle{PaddingRight: strings.Repeat(" ", columnGap)}})
-	w.SuppressTrailingSpaces()
-	w.SetOutputMirror(b)
-	w.ImportGrid([][]string(t))
-	w.Render()
+	columns, _ := t.widths()
+	for _, row := range t {
+		var line strings.Builder
+		for i, cell := range row {
+			line.WriteString(cell + strings.Repeat(" ", columns[i]+columnGap-displaywidth.String(cell)))
+		}
+		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
+	}
 }
 
 // Add appends a row. Each cell is formatted as by fmt.Sprint, and quoted if it is not printable.
