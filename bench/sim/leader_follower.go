@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"fmt"
 	"time"
 
 	"troupe/cluster/election"
@@ -67,8 +68,10 @@ func (n *node) leaderLost(by wire.ServerID) {
 	}
 }
 
+// ensembleName draws a cluster id. It has 128 bits, like a real one: a recovered ensemble that drew the id of its predecessor
+// would report a split brain with itself.
 func (n *node) ensembleName() string {
-	name := string([]byte{'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.id)})
+	name := fmt.Sprintf("%016x%016x", n.w.rnd.Uint64(), n.w.rnd.Uint64())
 	if n.beganAsImport {
 		return lifecycle.ImportedClusterID + "-" + name
 	}
