@@ -92,11 +92,14 @@ func (r *firstElectionRun) isUpdatingRolledBackDisk(leader *node) bool {
 	})
 }
 
-// giveUpLastCopies exempts the earlier writes that only a lost server has.
+// giveUpLastCopies exempts the earlier writes that only a lost server has. If the leader's snapshot has just replaced its log,
+// it has them in a kept copy, and its peers have not read its report yet.
 func (r *firstElectionRun) giveUpLastCopies(lost *node) {
+	copies := r.w.copies(false)
 	for _, name := range r.earlier {
 		isElsewhere := slices.ContainsFunc(r.running(), func(n *node) bool { return n != lost && r.writesOf(n)[name] })
-		if r.writesOf(lost)[name] && !isElsewhere {
+		isKeptAndReported := copies[name] && lost.reportsLostWrites()
+		if (r.writesOf(lost)[name] || isKeptAndReported) && !isElsewhere {
 			r.givenUp[name] = true
 		}
 	}

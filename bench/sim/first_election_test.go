@@ -312,3 +312,24 @@ func TestFirstElection_AdviceLinksARestoredServerToAGrowingOne(t *testing.T) {
 		t.Errorf("error %v; the advice on stored voters was followed: %t", err, isFollowed)
 	}
 }
+
+// A lagging member and a trusted empty server elect without server 0. It returns with later writes, keeps a copy, stores a
+// report, and is permanently lost 7 ms after it has installed the leader's snapshot.
+func TestFirstElection_ExcusesAReportThatIsLostWithItsServer(t *testing.T) {
+	sets, err := diskSets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const seed = 166697
+	c := firstElection{provenance: fromZooKeeper, disks: []diskKind{repairedDisk, memberDisk, memberDisk}, lateStarts: 0b100, trusted: true,
+		failure: serverFailure{kind: permanentLoss, step: 2, server: 2}}
+	if err := c.run(seed, &sets[c.provenance], NoPlantedBug, nil); err != nil {
+		t.Errorf("without a bug: %v", err)
+	}
+	if c.run(seed, &sets[c.provenance], OnlyLogLostWrites, nil) == nil {
+		t.Error("the check excuses a server that has stored no report")
+	}
+	if c.run(seed, &sets[c.provenance], DiscardDivergedData, nil) == nil {
+		t.Error("the check excuses a server that has kept no copy")
+	}
+}
