@@ -11,9 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/memory"
 	"troupe/actors/sys/coalesce"
-	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/wire"
 )
 
 // A chartSpan is a time range of the console's charts.
@@ -27,12 +25,15 @@ func (s chartSpan) step() time.Duration { return s.length / time.Duration(s.poin
 const (
 	// recentMinutes is the shortest span. Its latest point is what the charts show as the present rates.
 	recentMinutes = "5"
-	// recordInterval is how much of a member's traffic may be missing from the charts after it has died.
+	// recordInterval is how often the members' answers are moved into the record of their traffic.
 	recordInterval = 10 * time.Second
 )
 
 // chartSpans has the ranges by the value of the URL parameter "minutes". A point covers at least two samples.
 var chartSpans = map[string]chartSpan{recentMinutes: {5 * time.Minute, 60}, "60": {time.Hour, 120}}
+
+// answerSpan is the chart in the answer to a member's query. It covers recordInterval, and the up to 4 s between two queries.
+var answerSpan = chartSpan{20 * time.Second, 4}
 
 // chartPoint has a server's request rates over one interval, and the highest latency percentiles of its samples.
 type chartPoint struct {
@@ -142,16 +143,17 @@ func (s *consoleService) recordTraffic() {
 		case <-s.history.ended:
 			return
 		}
-		report := s.o.Info.Health()
-		var ids []wire.ServerID
-		for _, m := range report.Members {
-			if m.ID != report.ReportedBy && (m.State == health.Serving || m.State == health.Lagging) {
-				ids = append(ids, m.ID)
-			}
-		}
-		now := time.Now()
-		s.traffic.add(readCharts(chartSpans[recentMinutes], now, s.recentCharts.ask(ids)))
+		s.traffic.addAnswers(s.o.Info.State.Traffic.TakePeers())
 	}
+}
+
+// ownRecentPoints returns what this server adds to its answer to a member's query.
+func (s *consoleService) ownRecentPoints() json.RawMessage {
+	points, err := json.Marshal(s.history.points(answerSpan, time.Now()))
+	if err != nil { // only a number that is not finite fails, and the answer is more important than its chart
+		return nil
+	}
+	return points
 }
 
 // serveOverview responds with the overview of every member, and with the ensemble's chart.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/state"
 	"troupe/wire"
 )
 
@@ -74,6 +75,16 @@ func (t *trafficRecord) add(charts memberCharts) {
 		t.byMember[id] = slices.DeleteFunc(known, func(one trafficInterval) bool { return charts.at.Sub(one.to) > time.Hour })
 	}
 	maps.DeleteFunc(t.byMember, func(_ wire.ServerID, known []trafficInterval) bool { return len(known) == 0 })
+}
+
+// addAnswers records the points in the members' answers to this server's queries.
+func (t *trafficRecord) addAnswers(answers map[wire.ServerID]state.PeerTraffic) {
+	for id, answer := range answers {
+		var points []*chartPoint
+		if json.Unmarshal(answer.Points, &points) == nil && len(points) == answerSpan.points { // a member that starts has none
+			t.add(memberCharts{span: answerSpan, at: answer.ReceivedAt, byMember: map[wire.ServerID][]*chartPoint{id: points}})
+		}
+	}
 }
 
 // sum returns the ensemble's chart. Where a member gives no point, the record stands in.

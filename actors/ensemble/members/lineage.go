@@ -77,6 +77,7 @@ func (p *lineageProber) Query(ctx context.Context, q node.QueryMember) *peermsg.
 	}
 	p.trust.notePeer(q.Member, answer.TrustsEmptyServers)
 	p.o.State.Leftovers.SetPeer(q.Member, answer.Leftovers)
+	p.o.State.Traffic.SetPeer(q.Member, answer.Traffic)
 	p.reports.mergeKeptCopies(answer.KeptCopies)
 	if answer.SplitBrainInfo.Leading {
 		p.links.learnObserverDetails(answer.Observers)
@@ -114,6 +115,7 @@ func (p *lineageProber) OnProbe(f func(peerrpc.Caller) peermsg.SplitBrainInfo) {
 			answer.DialFailure = p.o.Network.DialFailure(q.Info.SplitBrainInfo.Server)
 			answer.TrustsEmptyServers = p.trust.trustIsSet.Load()
 			answer.Leftovers, _ = p.o.State.Leftovers.Own()
+			answer.Traffic = p.o.State.Traffic.Own()
 			answer.KeptCopies = p.o.State.KeptCopies()
 			if own.Leading {
 				answer.Observers = p.links.observerDetails(q.Info.ProcessID)
