@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -33,20 +34,14 @@ func TestConsole_FirstOpenedAfterADeathShowsThatMembersTraffic(t *testing.T) {
 	awaitReads := func(server int, route string, fromPoint int) {
 		t.Helper()
 		url := fmt.Sprintf("http://127.0.0.1:%d/console/%s?minutes=5", ports[server], route)
-		deadline := time.Now().Add(2 * time.Minute)
-		for now := range time.Tick(200 * time.Millisecond) {
+		wait.Within(t, 2*time.Minute, "reads in "+url, func() bool {
 			response, err := http.Get(url)
 			require.NoError(t, err)
 			var chart struct{ Points []point }
 			require.NoError(t, json.NewDecoder(response.Body).Decode(&chart))
 			require.NoError(t, response.Body.Close())
-			if len(chart.Points) > fromPoint && slices.ContainsFunc(chart.Points[fromPoint:], func(p point) bool { return p.Reads >= 5 }) {
-				return
-			}
-			if now.After(deadline) {
-				t.Fatalf("%s shows no reads: status %d, %v", url, response.StatusCode, chart.Points)
-			}
-		}
+			return len(chart.Points) > fromPoint && slices.ContainsFunc(chart.Points[fromPoint:], func(p point) bool { return p.Reads >= 5 })
+		})
 	}
 
 	reader := consoleEnsemble{browser: &browser{t: t}, ensemble: e}
