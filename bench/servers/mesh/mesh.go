@@ -3,6 +3,7 @@ package mesh
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"troupe/bench/servers"
@@ -42,10 +43,11 @@ type Spec struct {
 // methods that modify it.
 type Ensemble struct {
 	*servers.Ensemble
-	spec    Spec
-	members []servers.Member
-	gates   [][]*partitionGate
-	links   [][][2]*proxyLink // proxies by source and destination server: one for the quorum port, one for the election port
+	spec     Spec
+	members  []servers.Member
+	gates    [][]*partitionGate
+	links    [][][2]*proxyLink // proxies by source and destination server: one for the quorum port, one for the election port
+	accepted atomic.Int64      // connections that the proxies have accepted
 }
 
 // New chooses ports, writes the myid files and starts the proxies, but no server.

@@ -26,7 +26,8 @@ func (e *Ensemble) startProxies() error {
 				if from == to {
 					continue
 				}
-				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], isDelaying)
+				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], isDelaying,
+					&e.accepted)
 				if err != nil {
 					return err
 				}
@@ -36,6 +37,9 @@ func (e *Ensemble) startProxies() error {
 	}
 	return nil
 }
+
+// PeerConnections returns how many connections the servers have opened to each other so far. It needs proxies.
+func (e *Ensemble) PeerConnections() int64 { return e.accepted.Load() }
 
 // BlockTraffic blocks the traffic from one server to another. With proxies, the data are held back until Heal; on a LAN, the
 // packets are dropped.

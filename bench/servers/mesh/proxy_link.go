@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 )
 
 // proxyLink is a proxy for the connections from one server to another.
@@ -15,14 +16,16 @@ type proxyLink struct {
 	isDelaying    bool
 	quit          chan struct{}
 	goroutines    sync.WaitGroup
+	accepted      *atomic.Int64 // counts the connections of all of the ensemble's links
 }
 
-func newLink(target, from string, forward, back *partitionGate, isDelaying bool) (*proxyLink, error) {
+func newLink(target, from string, forward, back *partitionGate, isDelaying bool, accepted *atomic.Int64) (*proxyLink, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("link to %s: %w", target, err)
 	}
-	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, isDelaying: isDelaying, quit: make(chan struct{})}
+	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, isDelaying: isDelaying, quit: make(chan struct{}),
+		accepted: accepted}
 	if from != "" {
 		l.dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
@@ -46,6 +49,7 @@ func (l *proxyLink) accept() {
 		if err != nil {
 			return // the listener is closed
 		}
+		l.accepted.Add(1)
 		l.goroutines.Go(func() { l.forwardConn(conn.(*net.TCPConn)) })
 	}
 }
