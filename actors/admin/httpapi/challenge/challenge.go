@@ -10,10 +10,11 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
+
+	"troupe/actors/sys/stablefmt"
 )
 
 const (
@@ -51,7 +52,7 @@ type Response struct {
 // NewResponse returns the response to a nonce: an HMAC, under the given key, of the nonce, the user and the id of the
 // server that the client means to reach.
 func NewResponse(nonce string, server int64, user string, key []byte) Response {
-	return Response{user, nonce, sign(key, fmt.Sprintf("troupe backup %d %q %q", server, user, nonce))}
+	return Response{user, nonce, sign(key, stablefmt.Sprintf("troupe backup %d %q %q", server, user, nonce))}
 }
 
 // String returns the Authorization header.

@@ -27,3 +27,10 @@ func TestResponse_IsRejectedWithWrongKeyOrServerID(t *testing.T) {
 		}
 	}
 }
+
+func TestResponse_DoesNotDependOnTheVersionOfUnicode(t *testing.T) {
+	key := []byte("secret")
+	if got, want := NewResponse("n", 2, "ü\U0001fae9", key).proof, sign(key, `troupe backup 2 "ü\U0001fae9" "n"`); got != want {
+		t.Errorf("the proof is %s, want %s", got, want)
+	}
+}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"troupe/actors/sys/stablefmt"
 )
 
 const loginModule = "    org.apache.zookeeper.server.auth.DigestLoginModule required\n"
@@ -65,7 +67,7 @@ func (s *Setup) quorumAuth(v *variables) {
 	}
 	h := sha256.New()
 	for _, name := range names {
-		fmt.Fprintf(h, "%q %q\n", name, users[name])
+		fmt.Fprint(h, stablefmt.Sprintf("%q %q\n", name, users[name]))
 	}
 	s.line("quorumSecretFile", s.file("quorum-secret", fmt.Sprintf("%x\n", h.Sum(nil))))
 }

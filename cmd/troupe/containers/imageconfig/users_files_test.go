@@ -140,3 +140,12 @@ func TestUseTemporaryJAAS_KeepsTheUsersFile(t *testing.T) {
 		t.Errorf("the user's file has %q and the server's %q, want the old content and the variables' password", own, used)
 	}
 }
+
+// Servers of two releases must derive the same secret during an upgrade.
+func TestWriteConfig_QuorumSecretDoesNotDependOnTheVersionOfUnicode(t *testing.T) {
+	c := confDir{t: t, dir: t.TempDir()}
+	c.start("ü\U0001fae9")
+	if got, want := c.read("quorum-secret"), "1622c1843471f6e46621367692d4fadb28be87474a56a65aa88336b06a3ce5dd\n"; got != want {
+		t.Errorf("the secret is %q, want %q", got, want)
+	}
+}

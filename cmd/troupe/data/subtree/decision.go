@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 
+	"troupe/actors/sys/stablefmt"
 	"troupe/wire"
 )
 
@@ -75,7 +76,7 @@ func (d *Decision) merge(o *Decision) {
 // contentChecksum leaves out a node's counters, which grow with every write to the original znode.
 func contentChecksum(n *Node) string {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %d %q %t ", n.Kind, n.TTL, n.ACL, n.Data == nil)
+	fmt.Fprint(h, stablefmt.Sprintf("%d %d %q %t ", n.Kind, n.TTL, n.ACL, n.Data == nil))
 	h.Write(n.Data)
 	return fmt.Sprintf("%x", h.Sum(nil)[:8])
 }
@@ -107,8 +108,8 @@ func (s *SavedPlan) ID() string {
 	h := sha256.New()
 	for d := range s.decisions {
 		if d.writes() {
-			fmt.Fprintf(h, "%q %t %t %t %t %t %s %d %d %d\n",
-				d.Path, d.Create, d.SetData, d.SetACL, d.FinishACL, d.RaiseSequence, d.Content, d.Czxid, d.Mzxid, d.Aversion)
+			fmt.Fprint(h, stablefmt.Sprintf("%q %t %t %t %t %t %s %d %d %d\n",
+				d.Path, d.Create, d.SetData, d.SetACL, d.FinishACL, d.RaiseSequence, d.Content, d.Czxid, d.Mzxid, d.Aversion))
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:8])

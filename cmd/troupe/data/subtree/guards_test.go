@@ -211,3 +211,19 @@ func TestSavedPlan_OpensTheSamplesAndWritesTheChecksumLast(t *testing.T) {
 		}
 	}
 }
+
+// The sample was saved by a binary with Unicode 15, and has later characters in a path and in an ACL.
+func TestSavedPlan_ChecksumsDoNotDependOnTheVersionOfUnicode(t *testing.T) {
+	plan := must(ParseSavedPlan(bytes.NewReader(must(os.ReadFile("testdata/recent_characters.plan")))))
+	if got, want := plan.ID(), "029489bce6c2ce62"; got != want {
+		t.Errorf("the id is %s, want %s", got, want)
+	}
+	for i, d := range slices.Collect(plan.decisions) {
+		if got := contentChecksum(&plan.Nodes[i]); got != d.Content {
+			t.Errorf("%s has the checksum %s, want %s", d.Path, got, d.Content)
+		}
+	}
+	if got, want := QuotePath("/\u31ef"), `"/\u31ef"`; got != want {
+		t.Errorf("the origin's path is %s, want %s", got, want)
+	}
+}

@@ -13,10 +13,10 @@ package subtree
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/sys/stablefmt"
 	"troupe/wire"
 )
 
@@ -87,8 +87,8 @@ func ComparePaths(a, b string) int {
 
 // QuotePath returns a path that is safe to print: quoted if it has non-printing characters.
 func QuotePath(path string) string {
-	if strings.ContainsFunc(path, func(r rune) bool { return !strconv.IsPrint(r) }) {
-		return strconv.Quote(path)
+	if strings.ContainsFunc(path, func(r rune) bool { return !stablefmt.IsPrint(r) }) {
+		return stablefmt.Sprintf("%q", path)
 	}
 	return path
 }

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"time"
 
+	"troupe/actors/sys/stablefmt"
 	"troupe/wire"
 )
 
@@ -72,7 +73,7 @@ type exactString string
 
 // MarshalText implements encoding.TextMarshaler.
 func (s exactString) MarshalText() ([]byte, error) {
-	quoted := strconv.Quote(string(s))
+	quoted := stablefmt.Sprintf("%q", string(s))
 	return []byte(quoted[1 : len(quoted)-1]), nil
 }
 
