@@ -143,7 +143,8 @@ func (s *consoleService) recordTraffic() {
 		case <-s.history.ended:
 			return
 		}
-		s.traffic.addAnswers(s.o.Info.State.Traffic.TakePeers())
+		incomplete := s.traffic.addAnswers(s.o.Info.State.Traffic.TakePeers())
+		s.traffic.add(readCharts(chartSpans[recentMinutes], time.Now(), s.recentCharts.ask(incomplete)))
 	}
 }
 

@@ -47,7 +47,7 @@ func (c memberCharts) interval(i int) (from, to time.Time) {
 	return to.Add(-c.span.step()), to
 }
 
-// add records the time that the record does not cover yet: after its end, and before its beginning.
+// add records the time that the record does not cover yet.
 func (t *trafficRecord) add(charts memberCharts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -55,21 +55,13 @@ func (t *trafficRecord) add(charts memberCharts) {
 		t.byMember = make(map[wire.ServerID][]trafficInterval)
 	}
 	for id, points := range charts.byMember {
-		known := t.byMember[id]
-		var earlier, later []trafficInterval
-		for i, p := range slices.Backward(points) {
-			from, to := charts.interval(i)
-			switch {
-			case p == nil:
-			case len(known) == 0:
-				later = append(later, trafficInterval{from, to, *p})
-			case to.After(known[len(known)-1].to):
-				later = append(later, trafficInterval{laterTime(from, known[len(known)-1].to), to, *p})
-			case !to.After(known[0].from):
-				earlier = append(earlier, trafficInterval{from, to, *p})
+		for i, p := range points {
+			// A point beside a missing one covers only a part of its interval, and would hide some of the member's outage.
+			if !slices.Contains(points[max(i-1, 0):min(i+2, len(points))], nil) {
+				from, to := charts.interval(i)
+				t.byMember[id] = fillGaps(t.byMember[id], trafficInterval{from, to, *p})
 			}
 		}
-		t.byMember[id] = slices.Concat(earlier, known, later)
 	}
 	for id, known := range t.byMember {
 		t.byMember[id] = slices.DeleteFunc(known, func(one trafficInterval) bool { return charts.at.Sub(one.to) > time.Hour })
@@ -77,14 +69,45 @@ func (t *trafficRecord) add(charts memberCharts) {
 	maps.DeleteFunc(t.byMember, func(_ wire.ServerID, known []trafficInterval) bool { return len(known) == 0 })
 }
 
-// addAnswers records the points in the members' answers to this server's queries.
-func (t *trafficRecord) addAnswers(answers map[wire.ServerID]state.PeerTraffic) {
+// fillGaps inserts those parts of an interval that the known ones do not cover.
+func fillGaps(known []trafficInterval, one trafficInterval) []trafficInterval {
+	i, _ := slices.BinarySearchFunc(known, one.from, func(k trafficInterval, at time.Time) int { return k.to.Compare(at) })
+	for ; one.from.Before(one.to); i++ {
+		if i == len(known) {
+			return append(known, one)
+		}
+		if one.from.Before(known[i].from) {
+			known = slices.Insert(known, i, trafficInterval{one.from, earlierTime(one.to, known[i].from), one.chartPoint})
+		}
+		one.from = known[i].to
+	}
+	return known
+}
+
+// addAnswers records the points in the members' answers to this server's queries. It returns the members that may have
+// earlier points which the record lacks, as after this server's start, a pause or a partition.
+func (t *trafficRecord) addAnswers(answers map[wire.ServerID]state.PeerTraffic) (incomplete []wire.ServerID) {
 	for id, answer := range answers {
 		var points []*chartPoint
-		if json.Unmarshal(answer.Points, &points) == nil && len(points) == answerSpan.points { // a member that starts has none
-			t.add(memberCharts{span: answerSpan, at: answer.ReceivedAt, byMember: map[wire.ServerID][]*chartPoint{id: points}})
+		if json.Unmarshal(answer.Points, &points) != nil || len(points) != answerSpan.points { // a member that starts has none
+			continue
 		}
+		if !slices.Contains(points, nil) && t.end(id).Before(answer.ReceivedAt.Add(-answerSpan.length)) {
+			incomplete = append(incomplete, id)
+		}
+		t.add(memberCharts{span: answerSpan, at: answer.ReceivedAt, byMember: map[wire.ServerID][]*chartPoint{id: points}})
 	}
+	return incomplete
+}
+
+// end returns the time up to which a member's traffic is recorded; zero if none is.
+func (t *trafficRecord) end(id wire.ServerID) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if known := t.byMember[id]; len(known) > 0 {
+		return known[len(known)-1].to
+	}
+	return time.Time{}
 }
 
 // sum returns the ensemble's chart. Where a member gives no point, the record stands in.

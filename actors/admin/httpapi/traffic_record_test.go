@@ -1,10 +1,13 @@
 package httpapi
 
 import (
+	"encoding/json"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"troupe/actors/state"
 	"troupe/wire"
 )
 
@@ -39,5 +42,72 @@ func TestTrafficRecord_KeepsAMembersShareAfterItsDeathAndRestart(t *testing.T) {
 	}
 	if len(record.byMember) != 1 {
 		t.Errorf("the record has %d members after two hours, want 1", len(record.byMember))
+	}
+}
+
+// The member has 10 reads a second, except during an outage. Charts of it arrive at random times, and a last one covers all.
+func TestTrafficRecord_FillsItsGapsButNotAnOutage(t *testing.T) {
+	const outageFrom, outageTo, end = 100 * time.Second, 160 * time.Second, 300 * time.Second
+	start := time.Now()
+	chartAt := func(span chartSpan, at time.Duration) memberCharts {
+		points := make([]*chartPoint, span.points)
+		for i := range points {
+			to := at - time.Duration(i)*span.step()
+			if to > 0 && (to > outageTo || to-span.step() < outageFrom) {
+				points[i] = &chartPoint{Reads: 10}
+			}
+		}
+		return memberCharts{span: span, at: start.Add(at), byMember: map[wire.ServerID][]*chartPoint{2: points}}
+	}
+	spans := []chartSpan{answerSpan, answerSpan, chartSpans["60"]}
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var record trafficRecord
+		for at := time.Duration(0); at < end; at += time.Duration(random.Int64N(int64(time.Minute))) {
+			if at < outageFrom || at > outageTo+answerSpan.length {
+				record.add(chartAt(spans[random.IntN(len(spans))], at))
+			}
+		}
+		last := chartAt(chartSpans[recentMinutes], end)
+		record.add(last)
+		afterDeath := record.sum(memberCharts{span: last.span, at: last.at})
+		for i, got := range afterDeath {
+			to := end - time.Duration(i)*last.span.step()
+			switch {
+			case last.byMember[2][i] == nil:
+				if got != nil {
+					t.Fatalf("seed %d: %v reads at %v, during the outage", seed, got.Reads, to)
+				}
+			case to == outageFrom || to == outageTo+last.span.step(): // beside the outage
+			case got == nil || got.Reads < 9.95 || got.Reads > 10.05:
+				t.Fatalf("seed %d: the point at %v is %+v, want 10 reads", seed, to, got)
+			}
+		}
+	}
+}
+
+func TestTrafficRecord_AsksForAWholeChartOnceAfterAGap(t *testing.T) {
+	const young, old = `[{"reads":1},{"reads":1},null,null]`, `[{"reads":1},{"reads":1},{"reads":1},{"reads":1}]`
+	var record trafficRecord
+	at := time.Now()
+	for _, step := range []struct {
+		situation string
+		after     time.Duration
+		points    string
+		want      bool
+	}{
+		{"the previous release", 0, "", false},
+		{"the first answer of a running member", 0, old, true},
+		{"the next answer", 14 * time.Second, old, false},
+		{"after a partition", time.Minute, old, true},
+		{"the answer after that", 10 * time.Second, old, false},
+		{"after the member's restart", time.Minute, young, false},
+		{"and its next answer", 10 * time.Second, old, false},
+	} {
+		at = at.Add(step.after)
+		incomplete := record.addAnswers(map[wire.ServerID]state.PeerTraffic{2: {Points: json.RawMessage(step.points), ReceivedAt: at}})
+		if got := slices.Contains(incomplete, 2); got != step.want {
+			t.Errorf("%s: asks = %t, want %t", step.situation, got, step.want)
+		}
 	}
 }

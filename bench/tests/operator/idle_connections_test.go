@@ -36,8 +36,8 @@ func TestIdle_MembersOpenFewConnections(t *testing.T) {
 		t.Fatal("the proxies have counted no connection")
 	}
 	time.Sleep(45 * time.Second) // the period of observation
-	// One server's link to another, its first query and its check for clones may all fall into that period.
-	opened, limit := e.PeerConnections()-atStart, int64(4*members*(members-1))
+	// One server's link to another, its first query, its check for clones and one relayed request may all fall into that period.
+	opened, limit := e.PeerConnections()-atStart, int64(5*members*(members-1))
 	if opened > limit {
 		t.Errorf("idle members have opened %d connections, want at most %d", opened, limit)
 	}
