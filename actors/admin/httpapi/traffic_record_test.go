@@ -97,6 +97,7 @@ func TestTrafficRecord_AsksForAWholeChartOnceAfterAGap(t *testing.T) {
 		want      bool
 	}{
 		{"the previous release", 0, "", false},
+		{"another span", 0, `[{"reads":1}]`, false},
 		{"the first answer of a running member", 0, old, true},
 		{"the next answer", 14 * time.Second, old, false},
 		{"after a partition", time.Minute, old, true},

@@ -18,3 +18,11 @@ func TestSprintf_QuotesEveryCharacterAsInUnicode15(t *testing.T) {
 		t.Errorf("the checksum is %s, want %s", got, want)
 	}
 }
+
+func TestIsPrint_RejectsControlAndLaterCharacters(t *testing.T) {
+	for r, want := range map[rune]bool{'a': true, '한': true, '\n': false, '\u31ef': false} {
+		if got := IsPrint(r); got != want {
+			t.Errorf("IsPrint(%U) = %t, want %t", r, got, want)
+		}
+	}
+}
