@@ -54,11 +54,14 @@ func (t *trafficRecord) add(charts memberCharts) {
 	if t.byMember == nil {
 		t.byMember = make(map[wire.ServerID][]trafficInterval)
 	}
+	recent := chartSpans[recentMinutes]
 	for id, points := range charts.byMember {
 		for i, p := range points {
-			// A point beside a missing one covers only a part of its interval, and would hide some of the member's outage.
-			if !slices.Contains(points[max(i-1, 0):min(i+2, len(points))], nil) {
-				from, to := charts.interval(i)
+			from, to := charts.interval(i)
+			// Either kind of point would hide some of a member's outage.
+			isPartial := slices.Contains(points[max(i-1, 0):min(i+2, len(points))], nil)
+			isTooCoarse := charts.span.step() > recent.step() && charts.at.Sub(to) < recent.length
+			if !isPartial && !isTooCoarse {
 				t.byMember[id] = fillGaps(t.byMember[id], trafficInterval{from, to, *p})
 			}
 		}

@@ -112,3 +112,27 @@ func TestTrafficRecord_AsksForAWholeChartOnceAfterAGap(t *testing.T) {
 		}
 	}
 }
+
+func TestTrafficRecord_TheHoursChartDoesNotHideAShortOutage(t *testing.T) {
+	steady := func(minutes string, at time.Time) memberCharts {
+		span := chartSpans[minutes]
+		return memberCharts{span: span, at: at, byMember: map[wire.ServerID][]*chartPoint{2: slices.Repeat([]*chartPoint{{Reads: 10}}, span.points)}}
+	}
+	now := time.Now()
+	recent, hour := steady(recentMinutes, now), steady("60", now)
+	clear(recent.byMember[2][54:58])
+	var record trafficRecord
+	record.add(recent)
+	record.add(hour)
+	for i, p := range record.sum(recent) {
+		if isOutage := recent.byMember[2][i] == nil; isOutage != (p == nil) {
+			t.Errorf("point %d is %+v, and the member's own is %+v", i, p, recent.byMember[2][i])
+		}
+	}
+	afterDeath := record.sum(memberCharts{span: hour.span, at: now})
+	for i, p := range afterDeath[10:] {
+		if p == nil || p.Reads != 10 {
+			t.Errorf("point %d before the last five minutes is %+v, want 10 reads", i, p)
+		}
+	}
+}
