@@ -3,7 +3,6 @@ package mesh
 import (
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"troupe/bench/servers"
@@ -43,11 +42,10 @@ type Spec struct {
 // methods that modify it.
 type Ensemble struct {
 	*servers.Ensemble
-	spec     Spec
-	members  []servers.Member
-	gates    [][]*partitionGate
-	links    [][][2]*proxyLink // proxies by source and destination server: one for the quorum port, one for the election port
-	accepted atomic.Int64      // connections that the proxies have accepted
+	spec    Spec
+	members []servers.Member
+	gates   [][]*partitionGate
+	links   [][][2]*proxyLink // proxies by source and destination server: one for the quorum port, one for the election port
 }
 
 // New chooses ports, writes the myid files and starts the proxies, but no server.

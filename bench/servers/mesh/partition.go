@@ -26,8 +26,7 @@ func (e *Ensemble) startProxies() error {
 				if from == to {
 					continue
 				}
-				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], isDelaying,
-					&e.accepted)
+				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], isDelaying)
 				if err != nil {
 					return err
 				}
@@ -39,7 +38,16 @@ func (e *Ensemble) startProxies() error {
 }
 
 // PeerConnections returns how many connections the servers have opened to each other so far. It needs proxies.
-func (e *Ensemble) PeerConnections() int64 { return e.accepted.Load() }
+func (e *Ensemble) PeerConnections() (count int64) {
+	for from, row := range e.links {
+		for to, pair := range row {
+			if from != to {
+				count += pair[0].accepted.Load() + pair[1].accepted.Load()
+			}
+		}
+	}
+	return count
+}
 
 // BlockTraffic blocks the traffic from one server to another. With proxies, the data are held back until Heal; on a LAN, the
 // packets are dropped.

@@ -16,16 +16,15 @@ type proxyLink struct {
 	isDelaying    bool
 	quit          chan struct{}
 	goroutines    sync.WaitGroup
-	accepted      *atomic.Int64 // counts the connections of all of the ensemble's links
+	accepted      atomic.Int64
 }
 
-func newLink(target, from string, forward, back *partitionGate, isDelaying bool, accepted *atomic.Int64) (*proxyLink, error) {
+func newLink(target, from string, forward, back *partitionGate, isDelaying bool) (*proxyLink, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("link to %s: %w", target, err)
 	}
-	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, isDelaying: isDelaying, quit: make(chan struct{}),
-		accepted: accepted}
+	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, isDelaying: isDelaying, quit: make(chan struct{})}
 	if from != "" {
 		l.dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
