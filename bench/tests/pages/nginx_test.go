@@ -4,7 +4,6 @@ package pages
 
 import (
 	"os/exec"
-	"strings"
 	"testing"
 
 	"troupe/bench/servers/servertest"
@@ -15,7 +14,7 @@ func TestRecipes_NginxStepsWorkOnStockDebian(t *testing.T) {
 	t.Parallel()
 	servertest.RequireDependency(t, exec.Command("/usr/sbin/nginx", "-v").Run())
 	steps := stepsOf(t, "recipes", "## Feed a list of instances to nginx", 3)
-	out := carryOut(t, localServer+`mount -t tmpfs none /var/log
+	carryOut(t, localServer+`mount -t tmpfs none /var/log
 mount -t tmpfs none /run
 export TMPDIR=$PWD
 mkdir /var/log/nginx /var/lib/nginx
@@ -25,7 +24,9 @@ answers() { curl -fsS http://localhost/ | grep "$1"; }
 service nginx start
 answers 'Welcome to nginx'
 `+steps[1]+`{ `+steps[2]+`} 2>mirror.log
-`+strings.Replace(steps[3], "done\n", "instances=\"$instances $!\"\ndone\n", 1)+`await sh -c 'test $(wc -l </etc/nginx/web.servers) = 2'
+{ `+substitute(t, steps[3], "done\n", "instances=\"$instances $!\"\ndone\n")+`} >>greeting
+grep -x 'Hello from 800[12]' greeting
+await sh -c 'test $(wc -l </etc/nginx/web.servers) = 2'
 await answers 'Hello from 8001'
 await answers 'Hello from 8002'
 
@@ -49,5 +50,4 @@ await grep 'the list is empty' mirror.log
 test "$(cat /etc/nginx/web.servers)" = 'server 127.0.0.1:8003;'
 await answers 'Directory listing'
 `, nil)
-	wantInOrder(t, out, "+ curl -fs --retry", "\nHello from 800", "+ await")
 }

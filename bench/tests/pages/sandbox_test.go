@@ -43,6 +43,8 @@ exec sh -ex "$1/commands"
 
 // carryOut runs shell commands in a sandbox with its own files, processes and network, and fails the test if one of them fails. It
 // returns their output, in which a line that begins with + echoes each command. programs are installed in /usr/bin.
+//
+// The shell writes an echo word by word, so that of a new background job mixes with whatever follows it. Check such output in a file.
 func carryOut(t *testing.T, commands string, programs map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
