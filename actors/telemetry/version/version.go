@@ -13,9 +13,9 @@ import (
 
 const (
 	// Number is the version of this program.
-	Number = "0.14.0"
+	Number = "0.15.0"
 	// Previous is the release before this one, and the only other with which a server shares an ensemble.
-	Previous = "0.13.0"
+	Previous = "0.14.0"
 	// ZooKeeperVersion is the version of Apache ZooKeeper that Troupe is compatible with. Clients read it to decide
 	// which features they use.
 	ZooKeeperVersion = "3.9.6"

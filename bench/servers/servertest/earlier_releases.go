@@ -11,7 +11,7 @@ import (
 )
 
 // PreviousRelease is the commit of version.Previous.
-const PreviousRelease = "a594e324"
+const PreviousRelease = "3c733169"
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
 // shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Other releases than PreviousRelease need

@@ -20,8 +20,8 @@ func previousRelease(t *testing.T) string {
 func withoutPackage(t *testing.T, heading string, want int) []string {
 	t.Helper()
 	replace := strings.NewReplacer(
-		"dpkg -i /root/troupe_0.13.0_amd64.deb", "troupe-previous restart zoo.cfg",
-		"dpkg -i /root/troupe_0.14.0_amd64.deb", "troupe restart zoo.cfg",
+		"dpkg -i /root/troupe_0.14.0_amd64.deb", "troupe-previous restart zoo.cfg",
+		"dpkg -i /root/troupe_0.15.0_amd64.deb", "troupe restart zoo.cfg",
 		"dpkg-deb", "#")
 	steps := stepsOf(t, "upgrading", heading, want)
 	for i, step := range steps {

@@ -32,7 +32,7 @@ const firstRelease = "838eb4d"
 
 // olderReleases has the commits of all releases before the previous one, from 0.1.0 on.
 var olderReleases = []string{firstRelease, "2588b20", "a337e7b8", "bbcf546b", "9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3",
-	"e2cc94fe", "71cd47cb", "97078df3", "b3857ac8", "37ed9516"}
+	"e2cc94fe", "71cd47cb", "97078df3", "b3857ac8", "37ed9516", "a594e324"}
 
 func startReleased(t *testing.T, release string, spec servers.EnsembleSpec) *upgrade {
 	t.Helper()
