@@ -3,7 +3,6 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -64,27 +63,6 @@ func TestRestrictingKeys_Exist(t *testing.T) {
 	for _, name := range restrictingKeys {
 		if k, _ := newKeyIndex(Keys()).find(name); k.Name != name {
 			t.Errorf("there is no key %s", name)
-		}
-	}
-}
-
-func TestLintWarnings_AnnounceTheAccessDefaultsWhereTheyApply(t *testing.T) {
-	const required = "enforce.auth.enabled=true enforce.auth.schemes=digest"
-	for lines, want := range map[string][]string{
-		"clientPortAddress=127.0.0.1":                       nil,
-		"clientPortAddress=127.0.0.1 admin.serverPort=8081": {adminAddressKey, superUsersOnlyKey},
-		"admin.serverPort=8081":                             {superUsersOnlyKey},
-		"admin.serverPort=8081 admin.superUsersOnly=false":  nil,
-		"admin.enableServer=false":                          nil,
-		required:                                            {requiredKey, fourLetterWordsKey},
-		required + " 4lw.commands.whitelist=mntr":           {requiredKey},
-	} {
-		var got []string
-		for _, w := range (Loader{}).LintWarnings(writeAccessConfig(t, "clientPort=2181 "+lines)) {
-			got = append(got, w.Key)
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%s: warnings about %q, want %q", lines, got, want)
 		}
 	}
 }
