@@ -50,7 +50,7 @@ func (n *node) startLinkWatch() {
 
 // track begins to observe a stream that has come up.
 func (n *node) track(s *stream) {
-	s.ends[s.pair.side(n)].tracker = silence.NewTracker(n.silenceOptions(), n.linkClock, true)
+	s.ends[s.pair.side(n)].tracker = silence.NewTracker(n.silenceOptions(), n.linkClock)
 }
 
 // overlookSilence delays the server's observations by d, as an overloaded machine delays the links' timers.

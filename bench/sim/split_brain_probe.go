@@ -203,7 +203,6 @@ func (n *node) hello() peermsg.Hello {
 	if d.ensemble == "" && f.LastZxid == n.fingerprint.Zxid {
 		h.SplitBrainInfo.StandaloneLog = n.fingerprint
 	}
-	h.SplitBrainInfo.ComparesFrom = d.log.trimmedZxid + 1
 	if d.logIntact && f.LastZxid != 0 {
 		h.StoredData = peermsg.DataSummary{ClusterID: d.ensemble, LastZxid: f.LastZxid}
 	}
@@ -251,7 +250,6 @@ func (n *node) checkPeer(o *node) (handshake.Verdict, error) {
 	}}
 	own.RecordHash = func(z wire.Zxid) (uint64, error) { return n.recordHash(z), nil }
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
-	own.Hello.SplitBrainInfo.ComparesFrom = 0
 	return handshake.CheckData(own, o.hello())
 }
 

@@ -22,7 +22,7 @@ func checkStandaloneLogs(own LocalState, peer peermsg.Hello) (Verdict, error) {
 		return Accepted, nil
 	}
 	mine := logOf(own.Hello)
-	mine.Records.ComparesFrom = 0 // this is that comparison
+	mine.Records.FirstImportedZxid = 0 // this is that comparison
 	theirs := logOf(peer)
 	var err error
 	switch end := theirs.Records.Fingerprint; {

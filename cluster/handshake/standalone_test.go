@@ -26,8 +26,6 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 	grown := hello("zookeeper-e", wire.MakeZxid(3, 1), imported.AppendAfter(z(9), peermsg.LeaderTenure{First: 3, Number: 8}))
 	fromZooKeeper := hello("zookeeper-e", wire.MakeZxid(1, 1), peermsg.EpochHistory{}.AppendAfter(9, peermsg.LeaderTenure{First: 1, Number: 8}))
 	fromEnsemble := hello("zookeeper-e", wire.MakeZxid(3, 1), peermsg.EpochHistory{}.AppendAfter(z(9), peermsg.LeaderTenure{First: 3, Number: 8}))
-	comparing := standalone(z(9), 9)
-	comparing.SplitBrainInfo.ComparesFrom = z(5)
 	writtenBy := func(run uint64, h peermsg.Hello) peermsg.Hello {
 		h.SplitBrainInfo = new(*h.SplitBrainInfo)
 		h.SplitBrainInfo.Runs = peermsg.StandaloneRuns{}.Begin(z(0), run)
@@ -51,7 +49,6 @@ func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
 		"the peer's record is trimmed":       {standalone(z(9), 9), standalone(z(5), trimmed), other, Forked},
 		"a trimmed log of the same run":      {writtenBy(4, standalone(z(9), 9)), writtenBy(4, standalone(z(5), same)), trimmed, Accepted},
 		"a trimmed log of another run":       {writtenBy(4, standalone(z(9), 9)), writtenBy(5, standalone(z(5), same)), trimmed, Forked},
-		"the peer has the record to compare": {standalone(z(5), same), comparing, trimmed, Accepted},
 		"a late clone of an earlier release": {grown, standalone(z(5), same), trimmed, Accepted},
 		"a late fork of a trimmed log":       {writtenBy(4, grown), writtenBy(5, standalone(z(5), same)), trimmed, UnrelatedData},
 		"a late original from ZooKeeper":     {fromZooKeeper, hello(node.ImportedClusterID, 10, nil), trimmed, UnrelatedData},

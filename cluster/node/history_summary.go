@@ -84,11 +84,11 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	l := peermsg.SplitBrainInfo{
 		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
 		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch).Recent(),
-		Runs: f.Runs, ReadsRuns: true, ImportedLog: f.ImportedLog,
+		Runs: f.Runs, ImportedLog: f.ImportedLog,
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),
-		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites, ComparesFrom: f.TrimmedZxid + 1,
+		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites,
 		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
 	}
 	if f.Imported {

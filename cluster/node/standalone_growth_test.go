@@ -56,17 +56,14 @@ func TestElection_FormerStandaloneServerIsEligibleOnceItHasServed(t *testing.T) 
 	}
 }
 
-func TestStandaloneData_AreReplacedUnlessTheHandshakeProvesThemAPrefix(t *testing.T) {
+func TestStandaloneData_WithoutRunsAreReplacedUnlessTheLeadersLogIsIdentical(t *testing.T) {
 	own := peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 1, LastRecordHash: 2}
 	for name, c := range map[string]struct {
 		leader   peermsg.SplitBrainInfo
 		replaced bool
 	}{
-		"it has compared the last record": {leader: peermsg.SplitBrainInfo{ComparesFrom: 3, LastZxid: 3}},
-		"it has trimmed that record":      {leader: peermsg.SplitBrainInfo{ComparesFrom: 4, LastZxid: 9}, replaced: true},
-		"its log was shorter":             {leader: peermsg.SplitBrainInfo{ComparesFrom: 1, LastZxid: 2}, replaced: true},
-		"an earlier release":              {leader: peermsg.SplitBrainInfo{LastZxid: 9}, replaced: true},
-		"an identical clone on that":      {leader: peermsg.SplitBrainInfo{StandaloneLog: own}},
+		"a longer log":       {leader: peermsg.SplitBrainInfo{LastZxid: 9}, replaced: true},
+		"an identical clone": {leader: peermsg.SplitBrainInfo{StandaloneLog: own}},
 	} {
 		m, f := New(Options{Self: self}), facts(1, 2, self)
 		f.LastZxid, f.StandaloneLog = 3, own

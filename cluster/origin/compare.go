@@ -151,8 +151,7 @@ func (l Log) At(z wire.Zxid) Log {
 
 // LogOf returns the log that a server of any release describes in a handshake or a probe.
 func LogOf(s peermsg.SplitBrainInfo) Log {
-	l := Log{History: s.EpochHistory, Runs: s.Runs, LastZxid: max(s.LastZxid, s.AppliedZxid, s.StandaloneLog.Zxid), CommittedZxid: s.AppliedZxid,
-		Records: Records{ComparesFrom: s.ComparesFrom}}
+	l := Log{History: s.EpochHistory, Runs: s.Runs, LastZxid: max(s.LastZxid, s.AppliedZxid, s.StandaloneLog.Zxid), CommittedZxid: s.AppliedZxid}
 	if s.StandaloneLog.Zxid == l.LastZxid {
 		l.Records.Fingerprint = s.StandaloneLog
 	}

@@ -20,7 +20,7 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 	}
 	comparing := func(from wire.Zxid) Log {
 		l := alone(9, nil)
-		l.Records.ComparesFrom = from
+		l.Records.FirstImportedZxid = from
 		return l
 	}
 	imported := func(id uint64, last wire.Zxid) Log {

@@ -14,8 +14,8 @@ import (
 type Records struct {
 	// Fingerprint is zero unless the log has no cluster id, and has not changed since the server started.
 	Fingerprint peermsg.LogFingerprint
-	// ComparesFrom is that of a peer's peermsg.SplitBrainInfo.
-	ComparesFrom wire.Zxid
+	// FirstImportedZxid is where ZooKeeper's transaction log begins, if the data are imported and have one.
+	FirstImportedZxid wire.Zxid
 	// HashAtOthersEnd is the hash of this log's record at the zxid of the other log's Fingerprint, or 0.
 	HashAtOthersEnd uint64
 	// EpochEnds has the last record of each epoch that is not trimmed, newest first.
@@ -27,7 +27,7 @@ func RecordsOfImport(l peermsg.ImportedLog, last wire.Zxid) Records {
 	if l.LastZxid != last { // a leader's snapshot has replaced the server's own import
 		return Records{}
 	}
-	return Records{Fingerprint: peermsg.LogFingerprint{Zxid: last, LastRecordHash: l.LastTxnHash}, ComparesFrom: l.FirstZxid}
+	return Records{Fingerprint: peermsg.LogFingerprint{Zxid: last, LastRecordHash: l.LastTxnHash}, FirstImportedZxid: l.FirstZxid}
 }
 
 // find is Log.Find, by records alone.
@@ -53,11 +53,11 @@ func (r Records) find(other Log) Presence {
 	return Missing
 }
 
-// comparesRecordsOf reports whether l is a peer's log that still has the zxid at which other ends. That peer compares the two
+// comparesRecordsOf reports whether l is a peer's import whose log still has the zxid at which other ends. That peer compares the two
 // records in each handshake, and refuses the link if they differ.
 func (l Log) comparesRecordsOf(other Log) bool {
 	theirs := other.Records.Fingerprint
-	return theirs.LastRecordHash != 0 && l.Records.ComparesFrom != 0 && l.Records.ComparesFrom <= theirs.Zxid && theirs.Zxid <= l.LastZxid
+	return theirs.LastRecordHash != 0 && l.Records.FirstImportedZxid != 0 && l.Records.FirstImportedZxid <= theirs.Zxid && theirs.Zxid <= l.LastZxid
 }
 
 // hasServedAlone reports whether a log without a cluster id is known to be that of a standalone server.

@@ -31,9 +31,8 @@ type Heartbeat struct {
 // Tracker turns what one end of a link hears into the Monitor's observations. It also decides when that end sends a heartbeat,
 // and when it tries a new connection. All times are on one monotonic clock of the link.
 type Tracker struct {
-	o            Options
-	tick         time.Duration
-	canReconnect bool
+	o    Options
+	tick time.Duration
 
 	ticks        int
 	lastHeardAt  time.Duration
@@ -47,10 +46,9 @@ type Tracker struct {
 	nextReconnectAt time.Duration
 }
 
-// NewTracker returns the Tracker of a link that has come up, and whose first frame is due at a time. canReconnect says that the
-// link can continue on a new connection.
-func NewTracker(o Options, firstFrameDue time.Duration, canReconnect bool) Tracker {
-	return Tracker{o: o, tick: Tick(o.PeerTimeout), lastHeardAt: firstFrameDue, canReconnect: canReconnect}
+// NewTracker returns the Tracker of a link that has come up, and whose first frame is due at a time.
+func NewTracker(o Options, firstFrameDue time.Duration) Tracker {
+	return Tracker{o: o, tick: Tick(o.PeerTimeout), lastHeardAt: firstFrameDue}
 }
 
 // OnHeard notes that data of the peer have arrived.
@@ -108,7 +106,7 @@ func (t *Tracker) Observe(now time.Duration, isStandby bool, roundTrip time.Dura
 		Now:          now,
 		Silence:      t.silence(now),
 		Timeout:      timeout,
-		Reconnects:   t.canReconnect && roundTrip < reconnectTime/2,
+		Reconnects:   roundTrip < reconnectTime/2,
 		PeerIsCutOff: t.peerIsCutOff,
 		IsReplaced:   t.isReplaced,
 	}
@@ -137,7 +135,7 @@ func (t *Tracker) OnTick(now time.Duration, isStandby, needsReplies bool) Due {
 	return Due{
 		Heartbeat:  wantsReply || !isStandby || t.ticks%StandbyTicks == 0,
 		WantsReply: wantsReply,
-		Reconnect:  isStalled && t.canReconnect && !t.isReplaced && now >= t.nextReconnectAt,
+		Reconnect:  isStalled && !t.isReplaced && now >= t.nextReconnectAt,
 	}
 }
 

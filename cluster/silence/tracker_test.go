@@ -21,16 +21,13 @@ func reconnectsAt(tracker Tracker) (at []time.Duration) {
 
 func TestTracker_ReconnectsBeforeTheTimeoutAndThenEverLessOften(t *testing.T) {
 	want := []time.Duration{750 * ms, 1375 * ms, 2625 * ms, 5125 * ms}
-	if got := reconnectsAt(NewTracker(defaults, 0, true)); !slices.Equal(got, want) {
+	if got := reconnectsAt(NewTracker(defaults, 0)); !slices.Equal(got, want) {
 		t.Errorf("new connections at %v, want %v", got, want)
-	}
-	if got := reconnectsAt(NewTracker(defaults, 0, false)); len(got) > 0 {
-		t.Errorf("a link that cannot reconnect tries at %v", got)
 	}
 }
 
 func TestTracker_ForgetsAnOutageOnceTheLinkIsHeard(t *testing.T) {
-	tracker := NewTracker(defaults, 0, true)
+	tracker := NewTracker(defaults, 0)
 	for range 4 {
 		tracker.OnReconnected(time.Second)
 	}
@@ -47,7 +44,7 @@ func TestTracker_ForgetsAnOutageOnceTheLinkIsHeard(t *testing.T) {
 }
 
 func TestTracker_ReconnectsIfOnlyThePeerHearsNothing(t *testing.T) {
-	tracker := NewTracker(defaults, time.Minute, true)
+	tracker := NewTracker(defaults, time.Minute)
 	tracker.OnHeartbeat(Heartbeat{Received: 3, SilentMillis: 125})
 	tracker.OnHeartbeat(Heartbeat{Received: 3, SilentMillis: 875})
 	if due := tracker.OnTick(time.Minute, false, false); due != (Due{Heartbeat: true, WantsReply: true, Reconnect: true}) {
@@ -56,7 +53,7 @@ func TestTracker_ReconnectsIfOnlyThePeerHearsNothing(t *testing.T) {
 }
 
 func TestTracker_AsksForAReplyBeforeItReconnectsOnStandby(t *testing.T) {
-	tracker := NewTracker(defaults, 0, true)
+	tracker := NewTracker(defaults, 0)
 	if due := tracker.OnTick(750*ms, true, false); !due.WantsReply || due.Reconnect {
 		t.Errorf("after one late heartbeat: got %+v, want only a request for a reply", due)
 	}
@@ -76,7 +73,7 @@ func TestTracker_AllowsForStandbyAndSlowPaths(t *testing.T) {
 		{roundTrip: 2 * time.Second, timeout: 4 * time.Second},
 		{roundTrip: time.Minute, timeout: defaults.MaxSilence},
 	} {
-		tracker := NewTracker(defaults, 0, true)
+		tracker := NewTracker(defaults, 0)
 		if got := tracker.Observe(0, c.isStandby, c.roundTrip); got.Timeout != c.timeout || got.Reconnects != c.reconnects {
 			t.Errorf("%+v: got %+v", c, got)
 		}

@@ -30,8 +30,6 @@
 //	FaultReport         both ways                           damaged, lost or hung disks, and broken links
 //	ProgressReport      leader -> learner                   every learner's replication lag, for operators
 //	TransferLeadership  both ways                           the given voter should lead next
-//	PauseWrites         leader to learner                   only from 0.13.0: the leader is about to step down
-//	PauseWritesAck      learner to leader                   the answer, sent at once
 //	Leave               both ways                           the sender ends the relationship, with a reason
 //
 // The leader finds the last record that it shares with a learner by comparing the last zxid of each epoch in both logs

@@ -56,12 +56,6 @@ func TestHandover_FollowsTheLeadersRemoval(t *testing.T) {
 	}
 }
 
-// A leader of 0.13.0 delays its step-down until it has the answer.
-func TestFollower_AnswersPauseWrites(t *testing.T) {
-	_, step := newTestFollower(history(5, 5), true)
-	wantSent[*peermsg.PauseWritesAck](t, step(fromLeader(&peermsg.PauseWrites{JoinAttemptID: 9})), 1, true)
-}
-
 func TestShutdown_EndsOnceEveryLearnerHasTheLastCommit(t *testing.T) {
 	draining := func() *leaderFixture {
 		r := servingThree(t).step(submit(1)).step(Flush{})

@@ -210,8 +210,6 @@ func (m *Ack) code(c *coder)             { codeUint(c, &m.JoinAttemptID); codeUi
 func (m *ObserverAck) code(c *coder)     { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
 func (m *Commit) code(c *coder)          { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
 func (m *QuorumCommit) code(c *coder)    { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
-func (m *PauseWrites) code(c *coder)     { codeUint(c, &m.JoinAttemptID) }
-func (m *PauseWritesAck) code(c *coder)  { codeUint(c, &m.JoinAttemptID) }
 func (m *ApplyLatency) code(c *coder)    { codeUint(c, &m.Nanos) }
 func (m *VerifyLeader) code(c *coder)    { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Round) }
 func (m *VerifyLeaderAck) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Round) }

@@ -88,8 +88,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 		}
 	}
-	if kinds != 42 {
-		t.Errorf("got %d message kinds, want 42", kinds)
+	if kinds != 40 {
+		t.Errorf("got %d message kinds, want 40", kinds)
 	}
 }
 

@@ -221,12 +221,9 @@ func (l *Link) markUp(c actor.Context) {
 	l.isSilent = false
 	l.isReconnecting = false
 	l.dialed = l.peerConn.dialedConn()
-	canReconnect := l.peerHello.LinkVersions.High >= linkVersionReconnects
-	if canReconnect {
-		l.enableReconnecting()
-	}
+	l.enableReconnecting()
 	limits := silence.Options{PeerTimeout: l.o.PeerTimeout, MaxSilence: l.o.Network.o.MaxSilence}
-	l.tracker = silence.NewTracker(limits, l.clock.now+l.peerConn.roundTrip(), canReconnect)
+	l.tracker = silence.NewTracker(limits, l.clock.now+l.peerConn.roundTrip())
 	l.stateChangedAt = l.clock.now
 	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
 	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)

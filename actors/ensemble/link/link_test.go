@@ -246,7 +246,7 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 	l := New(Options{PeerTimeout: time.Second})
 	l.peerConn = &peerConn{out: outboundState{sent: 100}}
-	l.tracker = silence.NewTracker(silence.Options{PeerTimeout: time.Second}, 0, true)
+	l.tracker = silence.NewTracker(silence.Options{PeerTimeout: time.Second}, 0)
 	say := func(received, at uint64) error {
 		l.tracker.OnHeard(l.clock.now)
 		if err := l.onHeartbeat(silence.Heartbeat{Received: received, SilentMillis: at}); err != nil {

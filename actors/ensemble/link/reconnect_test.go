@@ -9,14 +9,12 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
-	"troupe/cluster/silence"
 	"troupe/wire"
 )
 
@@ -206,30 +204,6 @@ func TestReconnect_RetainsOnlyWhatIsUnconfirmed(t *testing.T) {
 		wait.Until(t, "an answer confirms the rest", retainsAtMost(confirmationBytes))
 		a.send(2, one(make([]byte, 300_000)))
 		receive(t, "a message", b.links[1].got)
-	}
-}
-
-func TestReconnect_IsNotUsedWithAPeerThatLacksIt(t *testing.T) {
-	t.Parallel()
-	f := newTestNetwork()
-	o := setup{stepped: true, timeout: time.Second}
-	a, b := f.listen(t, 1, []wire.ServerID{2}, o), f.listen(t, 2, []wire.ServerID{1}, o)
-	hello := *b.hello.Load()
-	hello.LinkVersions.Low = 1
-	hello.LinkVersions.High = linkVersionReconnects - 1
-	b.hello.Store(&hello)
-	a.publish()
-	b.publish()
-	a.link(2, o)
-	b.link(1, o)
-	awaitLinkUp(t, a, b)
-	exchange(t, a, b)
-	b.inside(1, func(_ actor.Context, l *Link) { l.peerConn.dropFrames(true) })
-	for range silence.TicksPerTimeout {
-		a.tick(2)
-	}
-	if stream := a.dialedStream(2); stream.isEnabled.Load() || stream.current.Load() != stream.first {
-		t.Error("the link uses packets that its peer does not know")
 	}
 }
 

@@ -127,7 +127,7 @@ func TestArch_EveryPeerMessageIsDecodedAndHandled(t *testing.T) {
 		if !decoded[kind] {
 			t.Errorf("peermsg.newMessages lacks %s", kind)
 		}
-		if !handled["peermsg."+kind] && kind != "PauseWritesAck" { // only a leader of 0.13.0 asks for that one
+		if !handled["peermsg."+kind] {
 			t.Errorf("no Received or onReceived has a case for peermsg.%s", kind)
 		}
 	}

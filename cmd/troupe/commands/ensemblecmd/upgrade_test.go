@@ -102,15 +102,6 @@ func (u *upgrade) has(server int, text string) bool {
 	return strings.Contains(string(log), text)
 }
 
-func (u *upgrade) monitor(server int) string {
-	u.Helper()
-	answer, err := u.Servers[server].FourLetterWord(wait.WithTimeout(u.T, cmdtest.Timeout), "mntr")
-	if err != nil {
-		u.Fatal(err)
-	}
-	return answer
-}
-
 // applied returns the last zxid that a server has applied, and the digest of its tree.
 func (u *upgrade) applied(server int) (zxid wire.Zxid, digest int64) {
 	u.Helper()
@@ -168,14 +159,10 @@ func (u *upgrade) finish() {
 	}
 }
 
-// The previous release writes these data at cluster version 7.
 func TestUpgrade_RollsBackAndUpgradesAgainUnderLoad(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	u := startReleased(t, servertest.PreviousRelease, servers.EnsembleSpec{Config: []string{"upgrade.autoFinalize=false"}})
-	if m := u.monitor(0); !strings.Contains(m, "zk_evaluation_version\t7\n") {
-		t.Fatalf("the previous release does not hold the cluster version:\n%s", m)
-	}
+	u := startReleased(t, servertest.PreviousRelease, servers.EnsembleSpec{})
 	for _, program := range []string{u.new, u.old, u.new} {
 		u.rollAll(program)
 	}
