@@ -23,7 +23,7 @@ const (
 	maxAskingAddresses   = 1024
 )
 
-// credentialComparer notices peers with other users, super users or trusted CAs than this server's.
+// credentialComparer notices peers with other users, super users, grants or trusted CAs than this server's.
 type credentialComparer struct {
 	config  *config.Config
 	network *link.Network
@@ -144,4 +144,15 @@ func (s *Server) CredentialDifferences() []health.CredentialDifference {
 		return c.differences(time.Now())
 	}
 	return nil
+}
+
+// PeerGrants reports for each connected peer whether it enforces grants.
+func (s *Server) PeerGrants() map[wire.ServerID]bool {
+	enforces := make(map[wire.ServerID]bool)
+	if c := s.current().credentials; c != nil {
+		for _, peer := range c.network.PeerHellos() {
+			enforces[peer.Server] = config.PeerEnforcesGrants(peer.SharedSettings)
+		}
+	}
+	return enforces
 }

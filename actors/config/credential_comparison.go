@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"troupe/actors/security/grants"
 	"troupe/actors/security/sasl"
 	"troupe/actors/security/tlsstore"
 )
@@ -18,6 +19,9 @@ func (c *Config) ComparableCredentials() map[string]string {
 		"SASL users": fmt.Sprintf("%q %q", formatPasswords(l.Users), formatPasswords(l.OldPasswords)),
 		"super users": fmt.Sprintf("%q %q %q %q", c.SuperDigest, l.OldSuperDigest, c.Secure.SuperUser,
 			slices.Compact(slices.Sorted(slices.Values(l.SuperUsers)))),
+	}
+	if c.Grants != nil {
+		all["grants"] = string(grants.Format(c.Grants.All()))
 	}
 	if inUse := c.LoadedCertificates(); inUse != nil {
 		all["trusted CAs for clients"] = inUse.Loaded(tlsstore.ForClients).ClientCAsDigest()
@@ -33,14 +37,15 @@ func formatPasswords(users map[string]sasl.Password) (all []string) {
 	return all
 }
 
-// DescribeCredentialChanges names the users and super users that differ in next. It shows no secret.
+// DescribeCredentialChanges names the users, super users and grants that differ in next. It shows no secret.
 func (c *Config) DescribeCredentialChanges(next *Config) []string {
 	l, n := &c.Secure.Login, &next.Secure.Login
 	return slices.Concat(
 		describeChanges(l.Users, n.Users, "added the SASL user %q", "removed the SASL user %q", "changed the password of the SASL user %q"),
 		describeChanges(l.OldPasswords, n.OldPasswords,
 			"added an old password for the SASL user %q", "removed the old password of the SASL user %q", "changed the old password of the SASL user %q"),
-		describeChanges(c.superUsers(), next.superUsers(), "added the super user %s", "removed the super user %s", "changed the password of the super user %s"))
+		describeChanges(c.superUsers(), next.superUsers(), "added the super user %s", "removed the super user %s", "changed the password of the super user %s"),
+		c.describeGrantChanges(next))
 }
 
 // superUsers returns the super users by their descriptions, with their password hashes if they have any.

@@ -127,7 +127,7 @@ func (c *Config) ReloadCredentials(next *Config) (changed []string) {
 }
 
 // UpdateCredentials copies the reloadable credentials from next, and returns the names of those that changed. It never
-// enables or disables SASL or the quorum secret, nor changes the SASL mechanism, because log records and open ports
+// enables or disables SASL, grants or the quorum secret, nor changes the SASL mechanism, because log records and open ports
 // depend on these.
 func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 	l, n := &c.Secure.Login, &next.Secure.Login
@@ -147,6 +147,10 @@ func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 	group("super users", assignIfChanged(&c.SuperDigest, next.SuperDigest), assignIfChanged(&l.OldSuperDigest, n.OldSuperDigest),
 		assignIfChanged(&l.SuperUsers, n.SuperUsers),
 		assignIfChanged(&c.Secure.SuperUser, next.Secure.SuperUser))
+	if c.Grants != nil && next.Grants != nil {
+		group("grants", !slices.Equal(c.Grants.All(), next.Grants.All()))
+		c.Grants = next.Grants
+	}
 	if len(c.QuorumSecret) > 0 && len(next.QuorumSecret) > 0 {
 		group("quorum secret", assignIfChanged(&c.QuorumSecret, next.QuorumSecret))
 		group("accepted quorum secrets", assignIfChanged(&c.AcceptedSecrets, next.AcceptedSecrets))
@@ -168,7 +172,7 @@ func assignIfChanged[T any](field *T, value T) bool {
 // IsCredentialKey reports whether a zoo.cfg key holds a credential that can be reloaded without a restart.
 func IsCredentialKey(key string) bool {
 	return strings.HasPrefix(key, "superUser") || slices.Contains([]string{superDigestKey, oldSuperDigestKey, superPassKey, jaasKey, sectionKey,
-		"X509AuthenticationProvider.superUser", "quorumSecret", "quorumSecretFile", acceptFileKey}, key)
+		"X509AuthenticationProvider.superUser", "quorumSecret", "quorumSecretFile", acceptFileKey, grantsKey}, key)
 }
 
 // Passwords returns the passwords that a SASL user may authenticate with, none for an unknown user.

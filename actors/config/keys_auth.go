@@ -72,7 +72,7 @@ func (c *Config) AuthSettings() *authn.Settings {
 
 // accessControlKeys are the keys that require authentication. If a JVM flag sets one of them to a value that only a
 // shell could evaluate, the server refuses to start.
-var accessControlKeys = append([]string{mustSASLKey, enforceKey, requiredKey, clientPrefix + serverTrustStore, quorumPrefix + serverTrustStore},
+var accessControlKeys = append([]string{mustSASLKey, enforceKey, requiredKey, grantsKey, clientPrefix + serverTrustStore, quorumPrefix + serverTrustStore},
 	quorumSASLKeys...)
 
 // serverSection is the name of the section for servers in a JAAS file.
@@ -113,6 +113,7 @@ func authKeys(c *Config) []Key {
 		supportedKey(requiredKey, "",
 			"the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip",
 			func(*parser, entry) {}).requires(needEnforce),
+		supportedKey(grantsKey, "", "the file that confines each client to its subtrees, whatever the ACLs say", func(p *parser, e entry) { p.path(e) }),
 		supportedKey("authProvider*", "",
 			"enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, "+
 				"X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),

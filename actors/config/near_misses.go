@@ -31,6 +31,9 @@ func (p *parser) checkNearMisses() {
 // value. The refusal replaces the entry's warning.
 func (p *parser) refuseNearMiss(e entry) {
 	meant := keyIndex{exact: p.keys.exact}.suggest(e.name)
+	if strings.EqualFold(e.name, "grantsFile") { // by analogy with quorumSecretFile
+		meant = grantsKey
+	}
 	if e.name == "config" { // a common property of other programs, which only ends like the JAAS file's key
 		return
 	}

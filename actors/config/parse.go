@@ -170,6 +170,7 @@ func unknownKeyRule(p *parser, e entry) {
 func (p *parser) finish() (Config, []Warning, error) {
 	p.checkWords()
 	p.checkAuth()
+	p.checkGrants()
 	p.checkExporter()
 	p.check()
 	if p.isKeeperFile { // one Keeper key may map to several zoo.cfg keys, and so repeat a message

@@ -7,11 +7,11 @@ import (
 )
 
 func (w *Handler) mntr(a *response) {
-	tree := *a.tree       // other answers share it
-	if w.RedactsWords() { // these are keyed by the names of top-level znodes
-		tree.Quotas, tree.Reads, tree.Writes = nil, nil, nil
+	tree := a.tree
+	if w.RedactsWords() || w.Config.Grants != nil {
+		tree = tree.WithoutNamespaces()
 	}
-	w.WriteMntr(&tree, func(name string, value any) {
+	w.WriteMntr(tree, func(name string, value any) {
 		if v, ok := value.(float64); ok {
 			value = monitor.FormatDecimal(v)
 		}

@@ -107,6 +107,7 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		SuperUsersOnly:      c.Admin.SuperUsersOnly,
 		LeftToRootACL:       leftToRootACL(c.WithCurrentCredentials(), d),
 		SuperUserSchemes:    c.WithCurrentCredentials().SuperUserSchemes(),
+		HasGrants:           c.Grants != nil,
 		SkipACL:             d.SkipACL,
 		RootACL:             d.RootACL,
 		HasPrivateZnodes:    d.HasPrivateZnodes,

@@ -14,11 +14,14 @@ import (
 const metricsPath = "/metrics"
 
 // metricsHandler returns the handler that gives Prometheus the metrics.
-func (s *Server) metricsHandler() http.Handler {
+func (s *Server) metricsHandler(withNamespaces bool) http.Handler {
 	registry := s.o.Info.PrometheusRegistry(s.o.Info.Config.Exporter.Runtime, func() *responder.TreeStats {
 		d, err := s.tree.describe()
 		if err != nil {
 			s.o.Log.Warn().Str("code", "tree_metrics_unavailable").Err(err).Msg("data tree metrics are missing from this Prometheus scrape")
+		}
+		if !withNamespaces {
+			return d.WithoutNamespaces()
 		}
 		return d
 	})
@@ -36,9 +39,18 @@ func (l errorLog) Println(v ...any) {
 
 // serveMetricsPort serves the metrics port. It has the health checks too, since the admin port is loopback-only by default.
 func (s *Server) serveMetricsPort(w http.ResponseWriter, r *http.Request) {
-	if !s.servePublic(w, r) {
+	switch {
+	case s.canonicalPath(r.URL.Path) == metricsPath:
+		s.serveMetrics(w, r, "metrics port", s.metrics)
+	case !s.servePublic(w, r):
 		http.NotFound(w, r)
 	}
+}
+
+// serveMetrics lets concurrent scrapes of one port share a response.
+func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request, port string, handler http.Handler) {
+	form := r.Method + " " + r.Header.Get("Accept") + " " + r.Header.Get("Accept-Encoding")
+	s.serveInPool(w, r, s.queryPool, metricsPath+" "+port+" "+form, handler.ServeHTTP)
 }
 
 // servePublic serves the health checks and metrics, which need no authentication. It returns false for other requests.
@@ -60,8 +72,7 @@ func (s *Server) servePublic(w http.ResponseWriter, r *http.Request) bool {
 	case keeperReady:
 		s.serveInPool(w, r, s.probePool, path, s.prober.serveKeeperReady)
 	case metricsPath:
-		form := r.Method + " " + r.Header.Get("Accept") + " " + r.Header.Get("Accept-Encoding")
-		s.serveInPool(w, r, s.queryPool, metricsPath+" "+form, s.metrics.ServeHTTP)
+		s.serveMetrics(w, r, "admin port", s.adminMetrics)
 	default:
 		return false
 	}

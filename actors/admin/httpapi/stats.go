@@ -137,5 +137,11 @@ func (s *commandService) monitor(q *commandRequest, o *orderedObject) {
 		o.put("error", monitor.NotServingMessage)
 		return
 	}
+	if s.o.Info.Config.Grants != nil {
+		q.tree = d
+		if _, why := s.auth.authenticateCaller(q); why != "" || s.accessRules(d, "").AdmissionRefusal(q.caller) != "" {
+			d = d.WithoutNamespaces()
+		}
+	}
 	s.o.Info.WriteMntr(d, func(name string, value any) { o.put(name, value) })
 }

@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/security/tlsstore"
 	"troupe/cluster/health"
+	"troupe/wire"
 )
 
 const (
@@ -24,6 +25,7 @@ type CredentialStatus struct {
 	Expiring       []ExpiringCertificate
 	ReloadErr      error                         // why the last reload of the configuration or of a store was refused
 	Differences    []health.CredentialDifference // from the peers
+	PeerGrants     map[wire.ServerID]bool        // whether each connected peer enforces grants
 }
 
 // ExpiringCertificate is a certificate in use that has expired, or soon will.

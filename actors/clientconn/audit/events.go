@@ -8,6 +8,7 @@
 package audit
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -67,6 +68,9 @@ func eventsOfTxn(r *appliedTxn, self string) []event {
 	}
 	req, _ := r.DecodedRequest() // a request that can't be decoded has changed nothing
 	who := client(r.Record)
+	if cause := r.outcome.Cause; cause.MissingGrant != 0 {
+		return []event{noGrantEvent(who, req, cause.ACLPath)}
+	}
 	if m, ok := req.(*wire.Multi); ok {
 		return multiEvents(who, m, r.outcome, r.txn.NoOps)
 	}
@@ -74,6 +78,16 @@ func eventsOfTxn(r *appliedTxn, self string) []event {
 		return []event{e}
 	}
 	return nil
+}
+
+// noGrantEvent returns the event for a write that was refused, because the client has no grant for a path.
+func noGrantEvent(who string, req wire.Request, path string) event {
+	e, isAudited := requestEvent(who, req, wire.NoAuth, nil)
+	if _, isMulti := req.(*wire.Multi); isMulti || !isAudited {
+		e = line(who, cmp.Or(req.Op().Audited(), req.Op().String()), znodeField(path), wire.NoAuth)
+	}
+	e.text += "\tcause=noGrant"
+	return e
 }
 
 // ephemeralDeletionEvent returns the event for the ephemerals that are deleted at the end of a session.

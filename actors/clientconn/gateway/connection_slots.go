@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/clientconn/session"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/security/grants"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
@@ -34,6 +35,7 @@ type client struct {
 	stats      *metrics.Connection
 	gateway    *Gateway
 	slot       atomic.Int32
+	grants     atomic.Pointer[grants.Table] // as of the accept, or of the last reload that has taken nothing from the client
 }
 
 // isSilent reports whether the client has sent nothing yet.

@@ -151,6 +151,9 @@ func New(o Options) *Gateway {
 		Auth: authenticator(cfg, o.Log), FourLetterWords: o.FourLetterWords,
 		Metrics: o.Metrics, Log: o.Log, Events: o.Events, DisconnectLog: disconnects.New(o.Events, o.Log).WithTraces(&o.Metrics.Traces),
 	}
+	if cfg.Grants != nil {
+		g.settings.Grants = cfg.CurrentGrants
+	}
 	g.freezes.Limits = &g.settings.Limits
 	g.props = supervise.GroupProps(o.Log, "session", &o.Connections.Sessions, func() actor.Actor { return g.spawning })
 	return g
@@ -330,6 +333,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	} else {
 		g.silent.add(s)
 	}
+	s.grants.Store(g.o.Config.CurrentGrants())
 	s.actor = session.New(o)
 	s.rememberCertificate()
 	g.spawning = s.actor

@@ -47,6 +47,8 @@ type Options struct {
 	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
 	ContainerAgeBase      int64                             // unused containers age from this time, in Unix ms
 	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper, which includes jute.maxbuffer
+	// OnGuessableSessions gets the number of sessions whose passwords follow from their ids, when it changes. It may be nil.
+	OnGuessableSessions func(n int)
 }
 
 // Tree is the actor that owns this server's copy of the znodes.
@@ -69,6 +71,7 @@ type Tree struct {
 	admission              *admission.Controller // detects contention between clients; nil before the first Commit
 	fanOut                 protoactor.Broadcast
 	largest                largestSession
+	guessable              map[wire.SessionID]bool // nil without Options.OnGuessableSessions
 	sizeWarnings           warningLimiter
 	counterWarnings        warningLimiter
 	copy                   copyState
@@ -131,6 +134,7 @@ func (t *Tree) Receive(c actor.Context) {
 		t.ReclaimWatches()
 	case *actor.Started:
 		t.onStarted(c)
+		t.findGuessableSessions()
 	case *actor.Stopping:
 		t.AbortChunkedApply()
 		t.scans.abort()
@@ -240,6 +244,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		}
 		t.backlog.Add(r)
 		t.trackLargestSession(r)
+		t.trackGuessableSession(r)
 	}
 	if n := l.applied - first; n > 0 {
 		t.reportHighCounters(c, m)

@@ -216,18 +216,25 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 		return checkpoint.New(checkpoint.CountFailures(m.Store, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
+		var onGuessable func(int)
+		if cfg.Grants != nil {
+			onGuessable = func(n int) { r.o.State.GuessableSessions.Store(int64(n)) }
+		}
 		t := tree.New(tree.Options{
 			Tree: m.Tree, UncheckpointedRecords: m.Replayed, Backlog: m.Backlog, CheckpointWriter: saver,
 			CheckpointRecords: min(cfg.SnapCount, checkpoint.MaxRecords), CheckpointBytes: checkpoint.MaxBytes, CheckpointNodes: checkpoint.MaxNodes,
 			ApacheDigest: r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, Events: r.o.Events, OnApplied: r.onAppliedFunc(m),
 			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
-			ConfigFilter: cfg.ConfigZnodeFilter(), Expiries: r.o.Metrics.Expiries,
+			ConfigFilter: cfg.ConfigZnodeFilter(), Expiries: r.o.Metrics.Expiries, OnGuessableSessions: onGuessable,
 			Keeper: responder.KeeperInfo{
 				Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer,
 				AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine(),
 			},
 		})
 		t.SetTracing(r.o.Metrics.Traces.IsActive)
+		if cfg.Grants != nil {
+			t.SetGrants(cfg.CurrentGrants)
+		}
 		t.SetMultiReadLimits(responder.MultiReadLimits{MaxOps: cfg.MultiReadMaxOps, MaxPayloadBytes: cfg.MultiReadMaxBytes})
 		return t
 	})

@@ -196,7 +196,8 @@ func TestArch_BinaryHasNoTestCode(t *testing.T) {
 // pure reports whether a package must be free of side effects.
 func pure(p *pkg) bool {
 	return p.top() == "cluster" || decidesOnSignals(p) || strings.HasPrefix(p.ImportPath, "troupe/actors/data/tree/") ||
-		p.ImportPath == "troupe/actors/clientconn/session/connection" || p.ImportPath == "troupe/actors/security/authn"
+		p.ImportPath == "troupe/actors/clientconn/session/connection" || p.ImportPath == "troupe/actors/security/authn" ||
+		p.ImportPath == "troupe/actors/security/grants"
 }
 
 // decidesOnSignals reports whether a package is a state machine of lock or register, which may use the names of signals.

@@ -86,6 +86,7 @@ func (r *reloader) checkCredentials(now time.Time) {
 	state := monitor.CheckCertificateExpiry(all, now)
 	state.ReloadErr = errors.Join(r.reports.refusal, refused)
 	state.Differences = r.server.CredentialDifferences()
+	state.PeerGrants = r.server.PeerGrants()
 	r.serverInfo.CredentialStatus.Store(&state)
 
 	reported := make(map[string]time.Time)
@@ -111,7 +112,7 @@ func (r *reloader) checkCredentials(now time.Time) {
 	for _, d := range state.Differences {
 		if isDue(d.String()) {
 			r.log.Warn().Str("code", "credentials_differ").Stringer("why", d).
-				Msg("the members have different users, super users or trusted CAs: see 'troupe help rotation'")
+				Msg("the members have different users, super users, grants or trusted CAs: see 'troupe help rotation'")
 		}
 	}
 	r.reports.lastReportedAt = reported

@@ -75,6 +75,9 @@ func setRootACL(ctx context.Context, cfg *config.Config, s *actors.Server) error
 	for _, scheme := range cfg.Secure.Login.Required {
 		ids = append(ids, wire.ID{Scheme: scheme, ID: "ZOO_ENABLE_AUTH"})
 	}
+	if cfg.Grants != nil {
+		ids = append(ids, wire.ID{Scheme: "super"})
+	}
 	dial := func(context.Context, string) (net.Conn, error) {
 		return s.Enter(netip.MustParseAddrPort("127.0.0.1:0"), ids)
 	}

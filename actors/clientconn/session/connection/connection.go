@@ -6,6 +6,7 @@ import (
 
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/security/grants"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -57,6 +58,8 @@ type Limits struct {
 	LinearizableReads bool
 	// HoldsReads reports whether reads must wait for the next leader. Only a test server has it.
 	HoldsReads func() bool
+	// Grants returns the current grants. It is nil if the server has none.
+	Grants func() *grants.Table
 }
 
 // Conn is the state machine of one client connection.
@@ -83,6 +86,7 @@ type Conn struct {
 
 	connectedAt    time.Time // when the connect request arrived
 	hasAskedLeader bool      // a request for the session has been sent
+	ephemeralCheck ephemeralCheck
 
 	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
@@ -292,6 +296,9 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
 	if c.connectRequest.Session != 0 {
 		do = c.takeOverSession(m.IsSole, do)
+		if c.isConfined() && !c.isLocalSession {
+			c.ephemeralCheck = checkDue
+		}
 	}
 	c.connectRequest = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)

@@ -71,5 +71,6 @@ func (c *Conn) resubmitCloseSession(do []Effect) []Effect {
 	c.writes = unansweredWrites{}
 	c.pending = nil
 	c.queue = nil
+	c.ephemeralCheck = checkPassed // its answer may wait for a dropped request
 	return c.advance([]Frame{*c.orphanedClose}, do)
 }

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -20,7 +21,7 @@ func explainFailure(l *requesttrace.Line, q wire.Request, code wire.ErrorCode, f
 	switch {
 	case f == nil:
 		addDetail(l, reasonOf(q, code))
-	case code == wire.NoAuth && f.Missing != 0, code == wire.NoAuth && q != nil && !q.Op().IsWrite():
+	case code == wire.NoAuth && (f.Missing != 0 || f.MissingGrant != 0), code == wire.NoAuth && q != nil && !q.Op().IsWrite():
 		explainNoAuth(l, causeOfNoAuth(q, f.Cause), f.Auth)
 	case code == wire.InvalidACL && f.Position > 0:
 		addDetail(l, fmt.Sprintf("entry %d of the ACL: %s", f.Position, f.Reason))
@@ -35,7 +36,7 @@ func explainFailure(l *requesttrace.Line, q wire.Request, code wire.ErrorCode, f
 
 // causeOfNoAuth completes the cause of a read, which needs READ on its own znode, and for a list with data on each child.
 func causeOfNoAuth(q wire.Request, noted znode.Cause) znode.Cause {
-	if noted.Missing != 0 {
+	if noted.Missing != 0 || noted.MissingGrant != 0 {
 		return noted
 	}
 	cause := noted
@@ -53,14 +54,19 @@ func causeOfNoAuth(q wire.Request, noted znode.Cause) znode.Cause {
 }
 
 func explainNoAuth(l *requesttrace.Line, cause znode.Cause, auth []wire.ID) {
-	l.MissingPermission = permissionNames[cause.Missing]
-	l.ACLPath = requesttrace.Shorten(cause.ACLPath)
 	for _, id := range auth {
 		if id.Scheme == "ip" {
 			l.Identities = append(l.Identities, "ip:"+id.ID)
 		}
 	}
 	l.Identities = append(l.Identities, authn.UserNames(auth)...)
+	if cause.MissingGrant != 0 {
+		who := cmp.Or(strings.Join(authn.UserNames(auth), " or "), "an anonymous client")
+		addDetail(l, fmt.Sprintf("no grant lets %s %s %s", who, cause.MissingGrant.Verb(), requesttrace.Shorten(cause.ACLPath)))
+		return
+	}
+	l.MissingPermission = permissionNames[cause.Missing]
+	l.ACLPath = requesttrace.Shorten(cause.ACLPath)
 	if cause.Position > 0 {
 		user := authn.UserName(auth[cause.Position-1])
 		addDetail(l, fmt.Sprintf("the ACL of %s grants %s to digest:%s, but %s", l.ACLPath, l.MissingPermission, user, cause.Reason))

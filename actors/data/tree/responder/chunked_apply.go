@@ -34,6 +34,12 @@ func (c *Responder) BeginRead(l LongRead, chunkSize int) {
 			c.finishChunked()
 			return out
 		}
+		if l.ChecksEphemerals { // the connection has sent nothing behind it
+			c.table.queueMessage(cn.id, c.reader.checkEphemerals(cn, l.auth, pause))
+			c.finishChunked()
+			cn.longReadInProgress = false
+			return out
+		}
 		body, code := c.reader.answer(cn, l.Request, l.auth, pause)
 		c.finishChunked()
 		cn.longReadInProgress = false

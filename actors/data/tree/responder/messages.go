@@ -105,6 +105,8 @@ type QueuedRequest struct {
 	PrecedingWrites uint64 // number of requests that the connection had sent to the leader before this one
 	Request         wire.Request
 	Precomputed     *PrecomputedReply // replaces Request if the reply is already known
+	// ChecksEphemerals marks a getEphemerals that the server has inserted. It is answered by EphemeralsChecked.
+	ChecksEphemerals bool
 }
 
 // PrecomputedReply is a reply that needs no access to the tree, such as an authentication failure. It passes through the
@@ -115,6 +117,8 @@ type PrecomputedReply struct {
 	Body   wire.Body
 	Close  bool   // the connection ends after this reply
 	Reason string // why the request is refused, for traces; "" if Err and the request say it
+	// RefusedWrite is nil unless the request is a write outside the client's grants.
+	RefusedWrite *RefusedWrite
 }
 
 // UseLastAppliedZxid is a placeholder for PrecomputedReply.Zxid. It is replaced by the last applied zxid when the reply is sent.

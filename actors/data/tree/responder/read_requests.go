@@ -1,10 +1,12 @@
 package responder
 
 import (
+	"slices"
 	"strings"
 
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -29,6 +31,12 @@ func (rd *reader) read(cn *conn, it QueuedRequest, auth []wire.ID) wire.Reply {
 }
 
 func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
+	if body, code, isQuery := rd.view.answerQuery(req, auth); isQuery {
+		return body, code
+	}
+	if !rd.view.isReadGranted(auth, req) {
+		return nil, wire.NoAuth
+	}
 	switch q := req.(type) {
 	case *wire.Ping:
 		return nil, wire.OK
@@ -51,7 +59,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	case *wire.GetAllChildrenNumber:
 		return rd.getAllChildrenNumber(q, auth, pause)
 	case *wire.GetEphemerals:
-		return rd.getEphemerals(cn, q, pause), wire.OK
+		return rd.getEphemerals(cn, q, auth, pause), wire.OK
 	case *wire.MultiRead:
 		if cn.isKeeperClient {
 			return rd.multiReadForKeeper(cn, q, auth, pause)
@@ -63,7 +71,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	case *wire.AddWatch:
 		return rd.notifier.addWatch(cn, q)
 	case *wire.Watches:
-		return rd.notifier.checkWatches(cn, q)
+		return rd.notifier.checkWatches(cn, q, auth)
 	case *wire.WhoAmI:
 		cn.knowsAllErrorCodes = true
 		return whoAmI(auth), wire.OK
@@ -164,14 +172,18 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 		code := wire.MarshallingError
 		switch m := op.(type) {
 		case *wire.GetData:
-			if bytes < rd.multiReadCutoff {
+			if !rd.view.isReadGranted(auth, m) {
+				code = wire.NoAuth
+			} else if bytes < rd.multiReadCutoff {
 				body, code = rd.getData(nil, &wire.GetData{Path: m.Path}, auth)
 			}
 		case *wire.GetChildren:
 			if m.WithStat {
 				return nil, wire.MarshallingError
 			}
-			if bytes < rd.multiReadCutoff {
+			if !rd.view.isReadGranted(auth, m) {
+				code = wire.NoAuth
+			} else if bytes < rd.multiReadCutoff {
 				body, code = rd.getChildren(nil, &wire.GetChildren{Path: m.Path}, auth)
 			}
 		default:
@@ -225,13 +237,14 @@ func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID
 
 // getEphemerals lists the ephemerals of the client's session whose paths begin with the prefix. A prefix that is empty,
 // blank or "/" matches all of them.
-func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals, pause znode.YieldFunc) wire.Body {
+func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals, auth []wire.ID, pause znode.YieldFunc) wire.Body {
 	prefix := q.Prefix
 	space := func(r rune) bool { return r <= ' ' } // as Java's trim does
 	if trimmed := strings.TrimFunc(prefix, space); trimmed == "" || trimmed == "/" {
 		prefix = ""
 	}
-	return &wire.NamesReply{Names: rd.tree.EphemeralsUnder(cn.session, prefix, pause)}
+	isHidden := func(path string) bool { return !rd.view.isGranted(auth, path, grants.Read) }
+	return &wire.NamesReply{Names: slices.DeleteFunc(rd.tree.EphemeralsUnder(cn.session, prefix, pause), isHidden)}
 }
 
 // whoAmI lists a connection's identities, without the password hashes of digest ids.

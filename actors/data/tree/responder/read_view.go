@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -18,6 +19,7 @@ type clientView struct {
 	filterConfig   func(string) string // turns a membership into what clients read; may be nil
 	servingSince   int64               // when this server started serving, in Unix milliseconds
 	keeper         KeeperInfo
+	currentGrants  func() *grants.Table // nil without grants
 }
 
 // maxCopiedDataBytes is the length up to which data is copied for a reply. Small data shares a page of memory

@@ -33,3 +33,13 @@ func (ins *inspector) Stats() *TreeStats {
 	d.HighSequenceCounters = ins.tree.NumHighCounters()
 	return d
 }
+
+// WithoutNamespaces returns a copy without the statistics that are keyed by the names of top-level znodes. d may be nil.
+func (d *TreeStats) WithoutNamespaces() *TreeStats {
+	if d == nil {
+		return nil
+	}
+	without := *d
+	without.Quotas, without.Reads, without.Writes = nil, nil, nil
+	return &without
+}

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -90,6 +91,9 @@ func (c *Responder) causeOfRead(q wire.Request, body wire.Body, deniedChild stri
 		}
 		q = q.(*wire.MultiRead).Ops[i]
 	}
+	if !c.view.isReadGranted(auth, q) {
+		return missingGrant(grants.Requirement(q))
+	}
 	decidingPath, perm := wire.PathOf(q), wire.PermRead
 	switch q := q.(type) {
 	case *wire.GetACL:
@@ -144,12 +148,17 @@ func (ct *connTable) notePrecomputed(cn *conn, r *PrecomputedReply, auth []wire.
 	}
 }
 
-func (ct *connTable) noteWithheld(cn *conn, t wire.EventType, path string, acl []wire.ACL, auth []wire.ID) {
-	if ct.tracing() {
-		e := WithheldEvent{Type: t, Path: path, Auth: auth}
-		e.Cause.NoteDigestMismatch(acl, wire.PermRead, auth)
-		notes := cn.traceNotes()
-		notes.Withheld = append(notes.Withheld, e)
-		ct.markHasOutput(cn)
+func (nt *notifier) noteWithheld(cn *conn, t wire.EventType, path string, acl []wire.ACL, auth []wire.ID) {
+	if !nt.table.tracing() {
+		return
 	}
+	e := WithheldEvent{Type: t, Path: path, Auth: auth}
+	if needed := grants.EventRequirement(t); nt.view.isGranted(auth, path, needed) {
+		e.Cause.NoteDigestMismatch(acl, wire.PermRead, auth)
+	} else {
+		e.Cause = missingGrant(path, needed)
+	}
+	notes := cn.traceNotes()
+	notes.Withheld = append(notes.Withheld, e)
+	nt.table.markHasOutput(cn)
 }

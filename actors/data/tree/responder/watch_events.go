@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -46,10 +47,10 @@ func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 	nt.fired = nt.watches.Fire(e.Type, e.Path, nt.fired[:0])
 	nt.opCounters.countEvent(e, len(nt.fired))
 	for _, id := range nt.fired {
-		if cn := nt.table.conns[id]; nt.view.mayRead(e.ACL, cn.auth) {
+		if cn := nt.table.conns[id]; nt.view.mayBeTold(e.Type, e.Path, e.ACL, cn.auth) {
 			notify(cn)
 		} else {
-			nt.table.noteWithheld(cn, e.Type, e.Path, *e.ACL, cn.auth)
+			nt.noteWithheld(cn, e.Type, e.Path, *e.ACL, cn.auth)
 		}
 	}
 }
@@ -73,7 +74,7 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	_, bytesBefore := nt.watches.ConnUsage(cn.id)
 	nt.restoreWatches(cn, q.Data, watch.DataWatch, q.Relative, auth)
 	for _, path := range q.Exist {
-		if z := nt.view.lookup(path); z != nil {
+		if z := nt.view.lookup(path); z != nil && nt.view.isGranted(auth, path, grants.Stat) {
 			nt.sendMissedEvent(cn, wire.EventNodeCreated, path, z, auth)
 		} else {
 			nt.watches.Add(cn.id, path, watch.DataWatch)
@@ -95,6 +96,10 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
 	siblings, unchanged := nt.tree.SiblingReader(), make([]string, 0, len(paths))
 	var stored schema.Znode
+	needed := grants.Stat
+	if k == watch.ChildWatch {
+		needed = grants.Read
+	}
 	for _, path := range paths {
 		z := &stored
 		if znode.IsKeeperVirtualPath(path) {
@@ -103,6 +108,8 @@ func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since
 			z = nil
 		}
 		switch {
+		case !nt.view.isGranted(auth, path, needed): // the client may authenticate next, so it keeps the watch
+			unchanged = append(unchanged, path)
 		case z == nil:
 			nt.notify(cn, wire.EventNodeDeleted, path, noZxid)
 		case k == watch.DataWatch && zxidAfter(z.Mzxid, since):
@@ -124,7 +131,7 @@ func (nt *notifier) sendMissedEvent(cn *conn, t wire.EventType, path string, z *
 	if nt.view.mayRead(z.ACL, auth) {
 		nt.notify(cn, t, path, noZxid)
 	} else {
-		nt.table.noteWithheld(cn, t, path, *z.ACL, auth)
+		nt.noteWithheld(cn, t, path, *z.ACL, auth)
 	}
 }
 
@@ -143,7 +150,7 @@ func (nt *notifier) holdEvent(cn *conn, at int32, event wire.Reply) {
 // wait for. If so, it buffers that event for the connection, and the caller must not set the watch.
 func (nt *notifier) alreadyFired(cn *conn, path string, k watch.Kind) bool {
 	p, missed := nt.tree.MissedEvent(path, k == watch.ChildWatch)
-	if missed && nt.view.mayRead(p.ACL, cn.auth) {
+	if missed && nt.view.mayBeTold(p.Type, path, p.ACL, cn.auth) {
 		nt.holdEvent(cn, p.Position, nt.buildEvent(p.Type, path, nt.chunker.incremental.record.Zxid))
 	}
 	return missed
@@ -196,13 +203,14 @@ func (nt *notifier) addWatch(cn *conn, q *wire.AddWatch) (wire.Body, wire.ErrorC
 	return &wire.CodeReply{}, wire.OK
 }
 
-func (nt *notifier) checkWatches(cn *conn, q *wire.Watches) (wire.Body, wire.ErrorCode) {
+func (nt *notifier) checkWatches(cn *conn, q *wire.Watches, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	if !q.Type.Valid() {
 		return nil, wire.MarshallingError
 	}
 	found := false
 	if q.Kind == wire.OpRemoveWatches {
-		found = nt.watches.Remove(cn.id, q.Path, q.Type)
+		// Outside the grants, NoWatcher would show that the watch has fired.
+		found = nt.watches.Remove(cn.id, q.Path, q.Type) || !nt.view.isGranted(auth, q.Path, grants.Stat)
 	} else {
 		found = nt.watches.Has(cn.id, q.Path, q.Type)
 	}

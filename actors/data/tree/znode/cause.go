@@ -4,16 +4,18 @@ import (
 	"strings"
 
 	"troupe/actors/security/authn"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 )
 
 // Cause says why an operation has failed, which the reply does not. Only the evaluation can tell: in a multi, the ACL or the
 // version may be one that an earlier operation has set, and that was never stored.
 type Cause struct {
-	ACLPath          string    // NoAuth: the znode whose ACL has decided
-	Missing          wire.Perm // NoAuth: the permissions of which one was needed
-	Position         int32     // counted from 1. NoAuth: the identity that Reason is about. InvalidACL: the entry.
-	Expected, Actual int64     // BadVersion
+	ACLPath          string        // NoAuth: the znode whose ACL has decided, or the path without a grant
+	MissingGrant     grants.Rights // NoAuth: what the grants do not allow; 0 if an ACL has decided
+	Missing          wire.Perm     // NoAuth: the permissions of which one was needed
+	Position         int32         // counted from 1. NoAuth: the identity that Reason is about. InvalidACL: the entry.
+	Expected, Actual int64         // BadVersion
 	Reason           Reason
 }
 
