@@ -47,7 +47,7 @@ func (g Grant) String() string {
 }
 
 func quotePath(path string) string {
-	if strings.ContainsFunc(path, unicode.IsSpace) {
+	if strings.ContainsFunc(path, unicode.IsSpace) || strings.HasSuffix(path, "/*") {
 		return strconv.Quote(path)
 	}
 	return path
