@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/quorumport"
+	"troupe/actors/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/cluster/membership"
 )
@@ -81,10 +83,35 @@ func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err e
 	return s.current().config.ReloadCredentials(next), nil
 }
 
-// DisconnectRevoked closes the client connections whose credentials are no longer valid, and returns their number by user.
+// DisconnectRevoked closes the connections of clients and peers whose credentials are no longer valid, and returns their number by
+// user. A link counts as a connection of "server N". It also reopens the links that rest on this server's previous secret or
+// certificate, and may wait some seconds for its peers.
 func (s *Server) DisconnectRevoked() map[string]int {
 	in := s.current()
-	return in.stalls.connections.DisconnectRevoked(in.system.Root, in.config)
+	byUser := in.stalls.connections.DisconnectRevoked(in.system.Root, in.config)
+	if in.network != nil {
+		for _, id := range in.network.DisconnectRevoked() {
+			byUser[fmt.Sprintf("server %d", id)]++
+		}
+	}
+	return byUser
+}
+
+// RecheckCertificates looks up the certificates of connected clients and peers in their CRLs and at their OCSP responders, until
+// ctx ends. With refetch, no cached result counts. If it reports a revocation, call DisconnectRevoked.
+func (s *Server) RecheckCertificates(ctx context.Context, refetch bool) (foundRevoked bool) {
+	in := s.current()
+	var all []*revocation.Accepted
+	if in.config.Secure.TrustStore.Revocation != (revocation.Methods{}) {
+		all = in.stalls.connections.Certificates()
+	}
+	if in.network != nil {
+		all = append(all, in.network.PeerCertificates()...)
+	}
+	if refetch {
+		revocation.ExpireCachedResults(all)
+	}
+	return revocation.Recheck(ctx, all)
 }
 
 // OldPasswordConnections returns the client connections that have authenticated with the old one of two passwords.

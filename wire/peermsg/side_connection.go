@@ -22,4 +22,5 @@ const (
 	PurposeBypass       SidePurpose = "bypass"        // copies of urgent messages
 	PurposeProbeRequest SidePurpose = "probe-request" // the callee probes its links to other peers
 	PurposeProbe        SidePurpose = "probe"         // bytes that measure the bandwidth
+	PurposeReopen       SidePurpose = "reopen"        // nothing: the callee continues the link on a new connection, and then closes this one
 )

@@ -42,7 +42,7 @@ func (s *Server) ListenHTTPS() (net.Addr, error) {
 		return nil, errors.New("cannot open a separate HTTPS port (http_control.secure_port): the admin server already serves HTTPS on its main port")
 	}
 	s.auth.clientCertVerifier = operators
-	return s.httpServer.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, s.route)
+	return s.httpServer.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, operators.Guard(s.route))
 }
 
 // keeperReadiness is the JSON of Keeper's /ready. Probes match "status":"ok" in it.

@@ -17,7 +17,6 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/watch"
-	"troupe/actors/security/authn"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
@@ -341,8 +340,8 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	g.spawning = nil
 	g.sessions[s.pid.Id] = s
 	g.o.Connections.add(s)
-	if s.userWith(g.o.Config, authn.CredentialRevoked) != "" { // a reload has overtaken the TLS handshake
-		s.disconnect(c.ActorSystem().Root, disconnects.Reason(session.CredentialRevoked))
+	if user, why := s.revokedUser(g.o.Config); user != "" { // a reload has overtaken the TLS handshake
+		s.disconnect(c.ActorSystem().Root, disconnects.Reason(why))
 	}
 }
 

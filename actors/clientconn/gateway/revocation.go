@@ -2,14 +2,17 @@ package gateway
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/clientconn/session"
+	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/config"
 	"troupe/actors/security/authn"
+	"troupe/actors/security/revocation"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/wire"
@@ -32,15 +35,44 @@ func (s *client) userWith(cfg *config.Config, status authn.CredentialStatus) str
 	return ""
 }
 
-// DisconnectRevoked closes the connections whose credentials a reload has revoked, and returns their number by user. A
-// request that arrives after it has returned is not executed.
+// revokedUser returns the user whose access was taken away, and how. It returns "" if the connection may stay open.
+func (s *client) revokedUser(cfg *config.Config) (user string, why connection.Reason) {
+	if secure, isTLS := s.conn.(*tlsserver.Conn); isTLS && secure.Certificate().IsWithdrawn() {
+		ids := secure.Identities()
+		return authn.Credential{ID: ids[len(ids)-1]}.User(), session.CertificateWithdrawn
+	}
+	return s.userWith(cfg, authn.CredentialRevoked), session.CredentialRevoked
+}
+
+// list returns the open connections. Judging one may verify a signature, for which the gateway should not wait.
+func (all *Connections) list() []*client {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.Collect(maps.Keys(all.open))
+}
+
+// DisconnectRevoked closes the connections whose access was taken away, and returns their number by user. A request that
+// arrives after it has returned is not executed.
 func (all *Connections) DisconnectRevoked(root *actor.RootContext, cfg *config.Config) map[string]int {
 	byUser := make(map[string]int)
-	for _, s := range all.take(func(s *client) bool { return s.userWith(cfg, authn.CredentialRevoked) != "" }) {
-		byUser[s.userWith(cfg, authn.CredentialRevoked)]++
-		s.disconnect(root, disconnects.Reason(session.CredentialRevoked))
+	for _, s := range all.list() {
+		if user, why := s.revokedUser(cfg); user != "" {
+			all.remove(s)
+			byUser[user]++
+			s.disconnect(root, disconnects.Reason(why))
+		}
 	}
 	return byUser
+}
+
+// Certificates returns the certificates of the connected clients.
+func (all *Connections) Certificates() (found []*revocation.Accepted) {
+	for _, s := range all.list() {
+		if secure, isTLS := s.conn.(*tlsserver.Conn); isTLS && secure.Certificate() != nil {
+			found = append(found, secure.Certificate())
+		}
+	}
+	return found
 }
 
 // WithOldPassword returns the connections that the end of a password rotation would close, ordered by user and session.

@@ -78,6 +78,7 @@ func (s *Session) countEnsembleAuth(v authn.Outcome, named bool) {
 // rejectAuth replies AuthFailed and closes the connection.
 func (s *Session) rejectAuth(body wire.Body, why connection.Reason, fields ...any) connection.AuthResult {
 	s.o.Metrics.AuthFailed.Add(1)
+	s.noteRefusedLogin()
 	return connection.AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed, Body: body},
 		CloseReason: &connection.CloseReason{Reason: why, Fields: fields}}
 }

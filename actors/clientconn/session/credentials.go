@@ -10,6 +10,9 @@ import (
 // CredentialRevoked is why a connection is closed after a reload.
 const CredentialRevoked connection.Reason = "connection closed: a reload has removed its user, its password, or its rights as a super user"
 
+// CertificateWithdrawn is why a connection is closed whose certificate would not be accepted again.
+const CertificateWithdrawn connection.Reason = "connection closed: its certificate has been revoked, or a reload has removed its CA"
+
 // Credentials returns what the connection has authenticated with. Any goroutine may call it.
 func (s *Session) Credentials() []authn.Credential {
 	if all := s.credentials.Load(); all != nil {

@@ -46,8 +46,11 @@ func isProtocolViolation(err error) bool {
 func (s *Session) closeError(e *connection.CloseReason) error {
 	switch {
 	case e != nil:
-		if e.Reason == connection.TooManyIdentities {
+		switch e.Reason {
+		case connection.TooManyIdentities:
 			s.o.Metrics.AuthFailed.Add(1)
+		case connection.AuthRequired:
+			s.noteRefusedLogin()
 		}
 		return disconnects.NewError(disconnects.Reason(e.Reason), e.Fields...)
 	case s.readErr != nil:

@@ -47,6 +47,7 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 		if !s.Remember(authn.Credential{ID: p.IDs[0], Password: string(a.Password), IsSuperUser: isSuperUser}) {
 			return closeAsRevoked()
 		}
+		s.o.refusedLogins.forget(s.conn.Session())
 		if isSuperUser {
 			p.IDs = append(p.IDs, wire.ID{Scheme: "super"})
 		}

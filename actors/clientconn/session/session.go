@@ -59,6 +59,8 @@ type Settings struct {
 	Log             zerolog.Logger
 	Events          *event.Bus
 	DisconnectLog   *disconnects.Log // logs why clients are refused or disconnected
+
+	refusedLogins refusedLogins
 }
 
 // FourLetterWords answers four-letter words.
@@ -173,6 +175,10 @@ func (s *Session) Receive(c actor.Context) {
 		s.failedCreates = 0
 		do = s.conn.DryRunPassed(do)
 	case *responder.ConnectResult:
+		if m.ConnectVerdict == responder.Accepted && s.isBarred() { // once the session has expired, its client may learn that
+			s.stop(c, disconnects.NewError(reasonKeptRefusing, "session", s.lifecycle.requested.String()))
+			break
+		}
 		do = s.conn.OnSessionVerified(m, do)
 	case *responder.EphemeralsChecked:
 		do = s.conn.OnEphemeralsChecked(m, do)

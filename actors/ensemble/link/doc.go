@@ -25,6 +25,7 @@
 //
 // Below the remote, a stream is packets on plain TCP or TLS (connect.go, tcp_transport.go, packet.go). A link's two streams
 // are merged onto one connection. If that delivers nothing, they continue on a new one, and the link stays up (reconnect.go).
+// They do the same when a secret or a certificate changes (reopen.go).
 //
 // A link measures its backlog (package backlog). While it has one, the messages on which session leases depend also travel on a
 // side connection (bypass.go).

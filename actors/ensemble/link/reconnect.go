@@ -104,6 +104,8 @@ func (l *Link) onReconnected(m *reconnected) {
 
 // resume makes one attempt to continue a connection, and more while a request lacks its answer.
 func (p *peerConn) resume(dialed *packetConn, step time.Duration) error {
+	dialed.conn.resuming.Lock()
+	defer dialed.conn.resuming.Unlock()
 	ctx, cancel := context.WithCancel(p.network.done)
 	defer cancel()
 	go func() {

@@ -20,6 +20,7 @@ type resumableConn struct {
 	current   atomic.Pointer[segment]
 	received  atomic.Uint64
 	isEnabled atomic.Bool
+	resuming  sync.Mutex // held by the dialing end while it continues the stream, which it does for silence and for new credentials
 
 	mu           sync.Mutex
 	changed      sync.Cond // wakes a reader whose connection has failed

@@ -104,14 +104,15 @@ func (p *Port) authenticate(c *Inbound) (isRequest bool, err error) {
 		err := c.peek()
 		return err == nil && c.peeked[0] == '{', err
 	}
-	secured := tls.Server(c, p.o.Security.config(false, nil))
+	handshake := p.o.Security.beginHandshake(false, nil)
+	secured := tls.Server(c, handshake.config)
 	if err := secured.HandshakeContext(p.done); err != nil {
 		return false, explainAcceptedHandshake(err)
 	}
 	c.Stream = secured
 	state := secured.ConnectionState()
 	c.certificate = state.PeerCertificates[0]
-	return state.NegotiatedProtocol == requestProtocol, nil
+	return state.NegotiatedProtocol == requestProtocol, handshake.finish(&c.Socket, state)
 }
 
 // closedSilently reports whether the peer closed the connection without sending anything. This is normal: a peer that dials

@@ -79,14 +79,17 @@ func (d Dialer) Dial(ctx context.Context, t Target) (*Outbound, error) {
 	if !d.Security.Authenticates() {
 		return &Outbound{socket, socket, opened, plaintextAdvice}, nil
 	}
-	config := d.Security.config(true, certifiedHosts(d.Resolver, t.Address))
+	handshake := d.Security.beginHandshake(true, certifiedHosts(d.Resolver, t.Address))
 	if !t.ForLink {
-		config.NextProtos = []string{requestProtocol}
+		handshake.config.NextProtos = []string{requestProtocol}
 	}
-	secured := tls.Client(socket, config)
+	secured := tls.Client(socket, handshake.config)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		_ = raw.Close() // a canceled handshake has closed it already
 		return nil, explainDialedHandshake(err, opened, tlsAdvice)
+	}
+	if err := handshake.finish(socket, secured.ConnectionState()); err != nil {
+		return nil, errors.Join(err, socket.Close())
 	}
 	return &Outbound{secured, socket, opened, credentialsAdvice}, nil
 }

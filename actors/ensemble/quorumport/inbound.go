@@ -121,7 +121,7 @@ func (c *Inbound) Drop() {
 	delete(c.port.open, c)
 	c.port.mu.Unlock()
 	c.cancel()
-	_ = c.Conn.Close() // it may be closed already, and unsent data do not matter
+	_ = c.Socket.Close() // it may be closed already, and unsent data do not matter
 }
 
 // Close implements net.Conn.

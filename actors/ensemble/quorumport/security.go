@@ -32,6 +32,7 @@ type Security struct {
 	skipDialerCheck   bool // skip the hostname verification of peers that dial this server
 	noReverseDNS      bool
 	revocation        *revocation.Checker
+	open              *openSockets // nil if peers do not authenticate
 }
 
 // AuthByAddress identifies peers by their addresses. Nothing is authenticated or encrypted.
@@ -51,6 +52,10 @@ var derivedKeys sync.Map // sha256 of a secret -> ed25519.PrivateKey
 type secretKeys struct {
 	certificate tls.Certificate     // a self-signed certificate with the key that this server presents
 	accepted    []ed25519.PublicKey // the keys that peers may use, including this server's
+}
+
+func (k *secretKeys) accepts(peer *x509.Certificate) bool {
+	return slices.ContainsFunc(k.accepted, func(key ed25519.PublicKey) bool { return key.Equal(peer.PublicKey) })
 }
 
 // AuthBySecret authenticates peers by the quorum secret. A key is derived from it, and both sides of a TLS connection
@@ -76,13 +81,13 @@ func AuthBySecret(secret []byte, accepted ...[]byte) (Security, error) {
 		}
 		keys.certificate = tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}
 	}
-	return Security{secrets: func() *secretKeys { return keys }}, nil
+	return Security{secrets: func() *secretKeys { return keys }, open: newOpenSockets()}, nil
 }
 
 // RotatingSecurity returns a Security that calls current for every handshake, so that the quorum secret can be rotated
-// at run time. current must return a result of AuthBySecret. Established connections are not affected by a rotation.
+// at run time. current must return a result of AuthBySecret.
 func RotatingSecurity(current func() Security) Security {
-	return Security{secrets: func() *secretKeys { return current().secrets() }}
+	return Security{secrets: func() *secretKeys { return current().secrets() }, open: newOpenSockets()}
 }
 
 func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
@@ -103,12 +108,14 @@ func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 
 // AuthByCertificates authenticates peers by mutual TLS. own has this server's certificate and the trusted CAs. A peer's
 // certificate must be valid for the host in its address.
-func AuthByCertificates(own *tlsstore.Credentials) Security { return Security{stores: own} }
+func AuthByCertificates(own *tlsstore.Credentials) Security {
+	return Security{stores: own, open: newOpenSockets()}
+}
 
 // AuthByQuorumTLS is like AuthByCertificates, with the checks that a configuration selects.
 func AuthByQuorumTLS(own *tlsstore.Credentials, q *config.QuorumTLS) Security {
 	return Security{stores: own, skipHostnameCheck: q.AnyName, skipDialerCheck: q.AnyClientName, noReverseDNS: q.NoReverseLookup,
-		revocation: revocation.New(q.TrustStore.Revocation)}
+		revocation: revocation.New(q.TrustStore.Revocation), open: newOpenSockets()}
 }
 
 // SkipHostnameVerification accepts any certificate of the trusted CAs, regardless of its host names.
@@ -143,20 +150,11 @@ var errOtherSecret = errors.New("quorum secret mismatch: compare the quorum secr
 // client's host name, so verify and verifyHostname do all checks. hosts are those of the dialed peer; the accepting side
 // learns the host only from the Hello.
 func (s Security) config(isDialer bool, hosts []string) *tls.Config {
-	var own []tls.Certificate
-	switch {
-	case s.stores == nil:
-		own = []tls.Certificate{s.secrets().certificate}
-	case isDialer:
-		own = s.stores.Current().ClientKeys
-	default:
-		own = s.stores.Current().Keys
-	}
 	return &tls.Config{
 		//lint:ignore SA1019 nothing else sets the random of a ClientHello
 		Rand:                   peermsg.NewHelloRandom(), // the peer may be an Apache ZooKeeper server
 		MinVersion:             tls.VersionTLS13,
-		Certificates:           own,
+		Certificates:           s.ownCertificates(isDialer),
 		ClientAuth:             tls.RequireAnyClientCert,
 		InsecureSkipVerify:     true, // VerifyConnection verifies the certificate instead
 		SessionTicketsDisabled: true,
@@ -170,6 +168,23 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 	}
 }
 
+func (s Security) ownCertificates(isDialer bool) []tls.Certificate {
+	switch {
+	case s.stores == nil:
+		return []tls.Certificate{s.secrets().certificate}
+	case isDialer:
+		return s.stores.Current().ClientKeys
+	}
+	return s.stores.Current().Keys
+}
+
+func anchorsOf(loaded tlsstore.KeyMaterial, isDialer bool) *trust.Anchors {
+	if isDialer {
+		return loaded.Trust
+	}
+	return loaded.ServerTrust
+}
+
 // verify checks the peer's certificate against the quorum secret's keys, or against the trusted CAs and their
 // revocations. TLS has already proved that the peer holds the certificate's private key.
 func (s Security) verify(cs tls.ConnectionState, isDialer bool) error {
@@ -177,17 +192,12 @@ func (s Security) verify(cs tls.ConnectionState, isDialer bool) error {
 		return errors.New("the peer presents no certificate")
 	}
 	if s.secrets != nil {
-		if !slices.ContainsFunc(s.secrets().accepted, func(key ed25519.PublicKey) bool { return key.Equal(cs.PeerCertificates[0].PublicKey) }) {
+		if !s.secrets().accepts(cs.PeerCertificates[0]) {
 			return errOtherSecret
 		}
 		return nil
 	}
-	now := s.stores.Current()
-	anchors := now.ServerTrust
-	if isDialer {
-		anchors = now.Trust
-	}
-	chains, err := anchors.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageAny)
+	chains, err := anchorsOf(s.stores.Current(), isDialer).VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageAny)
 	if err != nil {
 		return fmt.Errorf("the peer's certificate is not trusted: %w", err)
 	}

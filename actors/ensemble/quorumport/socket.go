@@ -12,7 +12,8 @@ type Socket struct {
 	reader io.Reader
 	writer *socketWriter
 
-	bytesRead atomic.Uint64
+	bytesRead      atomic.Uint64
+	authentication atomic.Pointer[authentication] // nil without TLS, and until its handshake has succeeded
 }
 
 // SetNonblocking makes Write queue what the kernel does not take at once. It must not run concurrently with Read or Write.
@@ -38,6 +39,14 @@ func (s *Socket) Write(b []byte) (int, error) {
 		return s.writer.Write(b)
 	}
 	return s.Conn.Write(b)
+}
+
+// Close implements net.Conn.
+func (s *Socket) Close() error {
+	if a := s.authentication.Load(); a != nil {
+		a.security.open.set(s, false)
+	}
+	return s.Conn.Close()
 }
 
 // BytesRead returns the number of bytes that have been read.

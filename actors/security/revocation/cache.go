@@ -20,9 +20,10 @@ type cache[T any] struct {
 	capacity int // maximum number of entries
 	now      func() time.Time
 
-	mu       sync.Mutex
-	entries  map[string]*entry[T]
-	inFlight map[string]*entry[T] // lookups in flight
+	mu        sync.Mutex
+	entries   map[string]*entry[T]
+	inFlight  map[string]*entry[T] // lookups in flight
+	expiredAt time.Time            // entries that were fetched before are due for a refresh
 }
 
 // entry is a cached result. It is immutable once ready is closed.
@@ -45,7 +46,7 @@ func newCache[T any](capacity int) *cache[T] {
 func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (T, time.Time, error)) (value T, old bool, err error) {
 	m.mu.Lock()
 	e := m.inFlight[question]
-	if last := m.entries[question]; e == nil && last != nil && last.isFresh(m.now()) {
+	if last := m.entries[question]; e == nil && last != nil && last.isFresh(m.now()) && !last.fetchedAt.Before(m.expiredAt) {
 		e = last
 	}
 	if e == nil {
@@ -60,6 +61,13 @@ func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (
 	case <-ctx.Done():
 		return value, false, fmt.Errorf("the certificate revocation check (CRL or OCSP) got no answer in time: %w", ctx.Err())
 	}
+}
+
+// expire makes all entries due for a refresh. They remain the fallback if that fails.
+func (m *cache[T]) expire() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.expiredAt = m.now()
 }
 
 func (e *entry[T]) isFresh(now time.Time) bool {

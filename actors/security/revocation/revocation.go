@@ -1,7 +1,7 @@
 // Package revocation checks whether certificates are revoked, with the OCSP responders and CRLs that they name.
 //
 // It fails closed, as Java does: a certificate whose status is unknown is refused. Results are cached, so that a busy
-// port causes few requests and a short outage of a responder is harmless.
+// port causes few requests and a short outage of a responder is harmless. An open connection is judged more leniently: see Accepted.
 package revocation
 
 import (

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/actors/security/revocation"
 	"troupe/wire"
 )
 
@@ -19,6 +20,7 @@ type Conn struct {
 	*tls.Conn
 	transport           *recordConn
 	ids                 []wire.ID
+	certificate         *revocation.Accepted
 	mayHaveBufferedData bool        // crypto/tls may hold unread data from the last record
 	writing             atomic.Bool // a write is in progress, so Close must not send close_notify
 }
@@ -34,6 +36,9 @@ func newConn(tcp net.Conn, config *tls.Config) (*Conn, error) {
 
 // Identities returns the identities that the client's certificate proves.
 func (c *Conn) Identities() []wire.ID { return c.ids }
+
+// Certificate returns the client's certificate, or nil if it has presented none.
+func (c *Conn) Certificate() *revocation.Accepted { return c.certificate }
 
 // Socket returns the underlying TCP connection, on which the caller writes encrypted data and waits for input.
 func (c *Conn) Socket() net.Conn { return c.transport.Conn }

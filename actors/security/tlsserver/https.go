@@ -9,11 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
 	"troupe/actors/telemetry/event"
@@ -27,7 +29,8 @@ const httpsDetectTimeout = 5 * time.Second
 // AdminTLS has the admin server's TLS configuration, and verifies its callers' certificates.
 type AdminTLS struct {
 	TLS               *tls.Config
-	requireClientCert bool    // callers must present a certificate that the admin server trusts
+	requireClientCert bool // callers must present a certificate that the admin server trusts
+	own               *Policy
 	clients           *Policy // the client port's policy, whose certificates are ACL identities; nil if it has no TLS
 }
 
@@ -46,7 +49,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, events *event.Bus, log zerolog.Log
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up TLS of the admin server: %w", err)
 	}
-	o := &AdminTLS{TLS: policy.tls, requireClientCert: h.NeedCert}
+	o := &AdminTLS{TLS: policy.tls, requireClientCert: h.NeedCert, own: policy}
 	if clients == nil || clients.TrustStore.Path == "" && clients.ServerTrustStore.Path == "" {
 		return o, nil
 	}
@@ -69,6 +72,27 @@ func NewAdminTLS(h *HTTPS, clients *Settings, events *event.Bus, log zerolog.Log
 
 // RequiresCertificate reports whether the handshake admits only callers with a certificate that the admin server trusts.
 func (o *AdminTLS) RequiresCertificate() bool { return o != nil && o.requireClientCert }
+
+// Guard closes a connection at its next request if the certificate that its handshake has required is withdrawn. Identities
+// verifies other certificates for each request.
+func (o *AdminTLS) Guard(next http.HandlerFunc) http.HandlerFunc {
+	if !o.requireClientCert {
+		return next
+	}
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.TLS != nil && o.isWithdrawn(r.Context(), r.TLS.PeerCertificates) {
+			panic(http.ErrAbortHandler)
+		}
+		next(w, r)
+	}
+}
+
+func (o *AdminTLS) isWithdrawn(ctx context.Context, shown []*x509.Certificate) bool {
+	ctx, cancel := context.WithTimeout(ctx, httpsDetectTimeout)
+	defer cancel()
+	certificate := o.own.verifier.Accept(shown, nil)
+	return certificate.IsWithdrawn() || revocation.Recheck(ctx, []*revocation.Accepted{certificate})
+}
 
 // Identities returns the ACL identities of an HTTPS caller's certificate, derived as on the client port. The second
 // result reports whether the certificate is trusted.

@@ -128,10 +128,12 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	}
 	late, cancel := context.WithTimeout(h.context, handshakeTimeoutFactor*settings.DetectTimeout)
 	defer cancel()
+	anchors := l.policy.verifier.Anchors()
 	if err := conn.HandshakeContext(late); err != nil {
 		return nil, disconnects.NewError(failedHandshake, "error", disconnects.Traceable(explainHandshakeError(err)))
 	}
 	conn.transport.startBuffering()
+	conn.certificate = l.policy.verifier.Accept(conn.ConnectionState().PeerCertificates, anchors)
 	conn.ids, err = l.policy.identities(conn.ConnectionState())
 	if err != nil {
 		l.log.Add(RemoteAddr(tcp), disconnects.NewError(noAltName, "error", err.Error()))

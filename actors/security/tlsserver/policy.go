@@ -22,7 +22,7 @@ type Policy struct {
 	settings    Settings
 	credentials *tlsstore.Credentials
 	signQueue   *signQueue
-	revocation  *revocation.Checker
+	verifier    revocation.Verifier
 	resolver    trust.Resolver
 	tls         *tls.Config
 }
@@ -35,7 +35,9 @@ func Open(s Settings, what string, events *event.Bus, log zerolog.Logger) (*Poli
 		return nil, err
 	}
 	own.Register(what, s.Reload, NewReloadLogger(events, log, what))
-	t := &Policy{settings: s, credentials: own, signQueue: newSignQueue(), revocation: revocation.New(s.TrustStore.Revocation), resolver: net.DefaultResolver}
+	t := &Policy{settings: s, credentials: own, signQueue: newSignQueue(), resolver: net.DefaultResolver}
+	t.verifier = revocation.Verifier{Anchors: func() *trust.Anchors { return own.Loaded().ServerTrust }, Use: x509.ExtKeyUsageClientAuth,
+		Checker: revocation.New(s.TrustStore.Revocation)}
 	t.tls = &tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: tls12Suites(s.Suites),
 		GetConfigForClient: t.forClient, DynamicRecordSizingDisabled: true}
 	return t, nil
@@ -98,7 +100,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 		return nil
 	}
 	leaf := cs.PeerCertificates[0]
-	chains, err := own.ServerTrust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
+	chains, err := own.ServerTrust.VerifyChains(cs.PeerCertificates, t.verifier.Use)
 	if err != nil {
 		return fmt.Errorf("the client's certificate is not trusted: %w", err)
 	}
@@ -106,7 +108,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 	// names the one that hung.
 	late, cancel := context.WithTimeout(handshake, handshakeTimeoutFactor*t.settings.DetectTimeout*3/4)
 	defer cancel()
-	if err := t.revocation.CheckAnyChain(late, chains); err != nil {
+	if err := t.verifier.Checker.CheckAnyChain(late, chains); err != nil {
 		return err
 	}
 	if t.settings.ClientNames {

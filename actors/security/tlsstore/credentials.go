@@ -94,8 +94,11 @@ func (c *Credentials) Current() KeyMaterial {
 	if c.autoReload {
 		c.refresher.RunIfDue(reloadCheckInterval, handshakeWait)
 	}
-	return c.loaded.Load().KeyMaterial
+	return c.Loaded()
 }
+
+// Loaded returns the loaded keys and certificates, and accesses no file.
+func (c *Credentials) Loaded() KeyMaterial { return c.loaded.Load().KeyMaterial }
 
 // Reload reads the files of registered credentials again, if they have changed or were refused. It waits for the outcome,
 // unless the files hang.
@@ -135,7 +138,7 @@ func (c *Credentials) refresh() {
 		c.loaded.Store(&loadedState{before.KeyMaterial, err})
 	} else {
 		c.loaded.Store(&loadedState{KeyMaterial: next})
-		c.stores.Key.InUse.recordChanges(c.stores.describeChanges(before.KeyMaterial, next))
+		c.stores.Key.InUse.recordReload(c.stores.describeChanges(before.KeyMaterial, next))
 	}
 	if changed || err == nil {
 		c.onReread(err)

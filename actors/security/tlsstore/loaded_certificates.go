@@ -27,6 +27,7 @@ type InUse struct {
 	mu      sync.Mutex
 	byName  map[string]*Credentials // by purpose and paths
 	changes []string                // see TakeChanges
+	reloads uint64
 }
 
 func (u *InUse) add(c *Credentials) {
@@ -51,7 +52,7 @@ func (u *InUse) list() (all []*Credentials) {
 func (u *InUse) Loaded(purpose string) KeyMaterial {
 	for _, c := range u.list() {
 		if c.purpose == purpose {
-			return c.loaded.Load().KeyMaterial
+			return c.Loaded()
 		}
 	}
 	return KeyMaterial{}
@@ -74,12 +75,20 @@ func (u *InUse) RefreshIfDue() {
 	}
 }
 
-func (u *InUse) recordChanges(changes []string) {
+// Reloads returns how often a reload has replaced keys and certificates.
+func (u *InUse) Reloads() uint64 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.reloads
+}
+
+func (u *InUse) recordReload(changes []string) {
 	if u == nil {
 		return
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.reloads++
 	for _, change := range changes {
 		if len(u.changes) < maxChanges && !slices.Contains(u.changes, change) { // several ports may share a store
 			u.changes = append(u.changes, change)

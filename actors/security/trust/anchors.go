@@ -22,12 +22,19 @@ func New(list []*x509.Certificate) *Anchors {
 	a := &Anchors{list: list, used: make([]atomic.Bool, len(list)), pool: x509.NewCertPool()}
 	for _, c := range list {
 		// Trust anchors are exempt from date and usage checks, so give crypto/x509 a copy without those limits.
-		always := *c
-		always.NotBefore, always.NotAfter = time.Time{}, time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
+		always := withoutDates(c)
 		always.KeyUsage, always.ExtKeyUsage, always.UnknownExtKeyUsage = 0, nil, nil
-		a.pool.AddCert(&always)
+		a.pool.AddCert(always)
 	}
 	return a
+}
+
+// withoutDates returns a copy of a certificate that is valid at all times. Its signature still verifies, since that covers the raw bytes.
+func withoutDates(c *x509.Certificate) *x509.Certificate {
+	always := *c
+	always.NotBefore = time.Time{}
+	always.NotAfter = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
+	return &always
 }
 
 // Pool returns the anchors as the acceptable CAs that a server announces; nil for none.
@@ -44,6 +51,17 @@ func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) 
 	chains, err := a.findChains(shown, use)
 	a.markRootInUse(chains)
 	return chains, err
+}
+
+// ChainsIgnoringDates is like VerifyChains for the certificates of an open connection, which may have expired since its
+// handshake. It returns no chain if they are not trusted.
+func (a *Anchors) ChainsIgnoringDates(shown []*x509.Certificate, use x509.ExtKeyUsage) [][]*x509.Certificate {
+	timeless := make([]*x509.Certificate, len(shown))
+	for i, c := range shown {
+		timeless[i] = withoutDates(c)
+	}
+	chains, _ := a.VerifyChains(timeless, use) // the peer learns the reason at its next handshake
+	return chains
 }
 
 func (a *Anchors) findChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {

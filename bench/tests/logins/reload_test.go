@@ -63,7 +63,7 @@ func (s *secured) dial(t *testing.T, trust, own *certtest.Identity) (serial stri
 }
 
 // TestReload_ReplacesCertificatesWithoutDisconnecting: a running server loads new certificates and a new trust store.
-// It ignores a damaged or half-written file, and connected clients stay connected.
+// It ignores a damaged or half-written file, and connected clients stay connected until their CA is removed.
 func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	servertest.ExpectAlarms(t, "reload_refused")
@@ -105,13 +105,17 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	s.store(t, "trust.pem", nil)
 	s.awaitLog(t, failed, 2)
 	want("an empty trust store", old, oldClient, second.Certificate.SerialNumber)
+	if _, err := stays.Exists(t.Context(), "/", false); err != nil {
+		t.Errorf("the client that connected before the reloads fails: %v", err)
+	}
 	s.store(t, "trust.pem", next.CertificatePEM())
 	s.awaitLog(t, read, 2)
 	want("a new trust store", old, newClient, second.Certificate.SerialNumber)
 	if _, err := s.dial(t, old, oldClient); err == nil {
 		t.Error("a client with a certificate from the old CA was accepted")
 	}
-	if _, err := stays.Exists(t.Context(), "/", false); err != nil {
-		t.Errorf("the client that connected before the reloads fails: %v", err)
+	s.awaitLog(t, "x509:CN=one", 1)
+	if _, err := stays.Exists(t.Context(), "/", false); err == nil {
+		t.Error("the client with a certificate from the old CA is still connected")
 	}
 }

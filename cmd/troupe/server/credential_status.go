@@ -78,7 +78,7 @@ func (r *reloader) logCAChanges() {
 func (r *reloader) checkCredentials(now time.Time) {
 	inUse := r.serverInfo.Config.LoadedCertificates()
 	inUse.RefreshIfDue()
-	r.logCAChanges()
+	r.followStores()
 
 	r.reports.mu.Lock()
 	defer r.reports.mu.Unlock()

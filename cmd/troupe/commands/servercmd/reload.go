@@ -22,8 +22,9 @@ for slow requests. It lists any other changed settings, which need a restart.
 It also names the users and CAs that were added, removed or changed, including those
 that the server has picked up by itself in the last ten minutes.
 
-The server closes the connections of a user or a password that was removed. While a
-user has two passwords, the output lists the connections that use the old one.
+The server closes the connections that rest on a removed user, password, CA or
+quorum secret, or on a revoked certificate. While a user has two passwords, the
+output lists the connections that use the old one.
 
 If the configuration has an error, the server keeps its settings, and the exit
 status is 1. Renewed certificates are loaded even then. A quorum

@@ -42,7 +42,8 @@ func TestReload_RefusesACertificateThatPeersWouldReject(t *testing.T) {
 	cmdtest.Expect(t, 0, "reloaded", reload...)
 }
 
-// No check on one server can tell that its new secret is wrong. Its links stay up, and one fails when a peer restarts.
+// No check on one server can tell that its new secret is wrong. While it accepts the right one, its links stay up, and one
+// fails when a peer restarts.
 func TestReload_AWrongSecretCannotCostTheQuorumInARollingRestart(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -54,7 +55,9 @@ func TestReload_AWrongSecretCannotCostTheQuorumInARollingRestart(t *testing.T) {
 	}
 	leader, followers := e.Servers[i], slices.Delete(slices.Clone(e.Servers), i, i+1)
 	cmdtest.Expect(t, 0, "healthy", "ensemble", "health", cmdtest.ConfigOf(leader), "--wait", cmdtest.Timeout.String())
-	cmdtest.AppendConfig(t, followers[0], "quorumSecret="+strings.Repeat("wrong", 5))
+	accepted := filepath.Join(t.TempDir(), "accepted")
+	cmdtest.WriteAtomically(t, accepted, strings.Repeat("right", 5))
+	cmdtest.AppendConfig(t, followers[0], "quorumSecret="+strings.Repeat("wrong", 5), "quorumSecretAcceptFile="+accepted)
 	cmdtest.Expect(t, 0, "reloaded", "reload", cmdtest.ConfigOf(followers[0]))
 	cmdtest.Restart(t, followers[1])
 
