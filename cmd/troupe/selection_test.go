@@ -134,7 +134,7 @@ func TestSelection_EveryCommandFollowsOneRule(t *testing.T) {
 	})
 	// This comes last, because an unreadable znode makes admin commands ask for credentials.
 	cmdtest.Expect(t, 0, "", "cli", "--server", all, "create", "-s", "/app/read-", "x", "world:anyone:a")
-	cmdtest.Expect(t, 0, "skipping /app/read-", "locks", "/app", "--server", all)
+	cmdtest.Expect(t, 1, "skipping /app/read-", "locks", "/app", "--server", all)
 }
 
 func (f *fixture) runAll(t *testing.T, ways map[string]way) {

@@ -25,6 +25,8 @@ type Lock struct {
 	Holders, Waiters []string
 	// Parts are the znodes in which a semaphore keeps its contenders. They are no locks of their own.
 	Parts []string
+	// IsPartial means that an ACL hides a part of what looks like a semaphore.
+	IsPartial bool
 }
 
 const kazooQueueSuffix = "-__lock__"
@@ -39,7 +41,8 @@ func Read(t Tree, znode string, children []string) (Lock, error) {
 	case slices.ContainsFunc(children, kazooLeaseName.MatchString):
 		l, err = readKazooSemaphore(t, znode, children)
 	}
-	if errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) { // it is no semaphore, or none that the caller may see
+	l.IsPartial = errors.Is(err, wire.NoAuth)
+	if errors.Is(err, wire.NoNode) || l.IsPartial { // it is no semaphore, or none that the caller may see
 		err = nil
 	}
 	for _, queue := range [][]string{inOrder(children, isLock), inOrder(children, latchName.MatchString)} {

@@ -78,9 +78,10 @@ func Identify(data []byte) Process {
 		Host, Label string
 		PID         int
 		Held        *bool // another library's data may well have a host and a pid too
+		ReadOnly    bool  // the contender may be unable to record a grant
 	}
 	if json.Unmarshal(data, &own) != nil || own.PID == 0 || own.Held == nil {
 		return Process{Label: string(data)}
 	}
-	return Process{Host: own.Host, PID: own.PID, Label: own.Label, Ungranted: !*own.Held}
+	return Process{Host: own.Host, PID: own.PID, Label: own.Label, Ungranted: !*own.Held && !own.ReadOnly}
 }

@@ -1,9 +1,14 @@
 package recipe_test
 
 import (
+	"crypto/sha1"
+	"encoding/base64"
 	"errors"
+	"fmt"
+	"math/rand/v2"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
@@ -35,7 +40,7 @@ func TestACL_NewZnodesAreNoMoreOpenThanTheirParent(t *testing.T) {
 	t.Parallel()
 	server := inmemory.Start(t).Addr()
 	alice, bob := authenticated(t, server, "alice"), conn(t, authenticated(t, server, "bob"))
-	for _, perms := range []string{"cdrwa", "cdr", "c"} { // the ACL is visible, masked, and unreadable
+	for _, perms := range []string{"cdrwa", "cdr"} { // the ACL is visible, and masked
 		root := "/" + perms
 		reserve(t, alice, root, perms)
 		held, err := alice.Lock(wait.Context(t), root+"/locks/a")
@@ -60,34 +65,127 @@ func TestACL_NewZnodesAreNoMoreOpenThanTheirParent(t *testing.T) {
 	}
 }
 
-func TestACL_UsersWhoShareALockWaitForEachOther(t *testing.T) {
+// digestACL parses entries such as "alice:cdr". The users anyone and here stand for world:anyone and the test's address.
+func digestACL(entries ...string) (acl []wire.ACL) {
+	for _, entry := range entries {
+		user, letters, _ := strings.Cut(entry, ":")
+		hash := sha1.Sum([]byte(user + ":password"))
+		id := wire.ID{Scheme: "digest", ID: user + ":" + base64.StdEncoding.EncodeToString(hash[:])}
+		switch user {
+		case "anyone":
+			id = wire.OpenACL[0].ID
+		case "here":
+			id = wire.ID{Scheme: "ip", ID: "127.0.0.1"}
+		}
+		perms, _ := wire.ParsePerms(letters)
+		acl = append(acl, wire.ACL{Perms: perms, ID: id})
+	}
+	return acl
+}
+
+// accessTo returns what the server lets a client do to a znode.
+func accessTo(t *testing.T, c *recipe.Client, znode string) (perms wire.Perm) {
+	t.Helper()
+	const wrongVersion = 1000 // the server checks the ACL first, so nothing changes
+	_, _, readErr := conn(t, c).Get(t.Context(), znode, false)
+	_, writeErr := conn(t, c).Set(t.Context(), znode, nil, wrongVersion)
+	_, adminErr := conn(t, c).SetACL(t.Context(), znode, wire.OpenACL, wrongVersion)
+	for perm, err := range map[wire.Perm]error{wire.PermRead: readErr, wire.PermWrite: writeErr, wire.PermAdmin: adminErr} {
+		if err == nil || errors.Is(err, wire.BadVersion) {
+			perms |= perm
+		} else if !errors.Is(err, wire.NoAuth) {
+			t.Fatal(err)
+		}
+	}
+	return perms
+}
+
+func TestACL_NobodyButTheCreatorGainsOrLosesAccessBelowRandomParents(t *testing.T) {
+	t.Parallel()
+	server := inmemory.Start(t).Addr()
+	names := []string{"alice", "bob", "carol", "anyone", "here"}
+	users := []*recipe.Client{authenticated(t, server, "alice"), authenticated(t, server, "bob"), authenticated(t, server, "carol"), connect(t, server)}
+	const anonymous, readWrite = 3, wire.PermRead | wire.PermWrite
+	random := rand.New(rand.NewPCG(1, 2))
+	created, refused := 0, 0
+	for round := range 300 {
+		var entries []string
+		for range 1 + random.IntN(4) {
+			entries = append(entries, names[random.IntN(len(names))]+":"+wire.Perm(random.IntN(32)|random.IntN(16)).Letters())
+		}
+		parent, creator := fmt.Sprint("/", round), random.IntN(len(users))
+		_, err := conn(t, users[anonymous]).Create(t.Context(), parent, nil, digestACL(entries...), wire.ModePersistent)
+		require.NoError(t, err)
+		children := []string{parent + "/a", parent + "/a/b"}
+		err = users[creator].Create(wait.Context(t), children[1], nil)
+		if errors.Is(err, client.ErrACLNotCopied) && accessTo(t, users[creator], parent)&wire.PermAdmin != 0 {
+			t.Errorf("below %v, user %d sees the whole ACL, and gets: %v", entries, creator, err)
+		}
+		if errors.Is(err, wire.NoAuth) {
+			refused++
+			continue
+		}
+		require.NoError(t, err)
+		created++
+		for i, user := range users {
+			above := accessTo(t, user, parent)
+			for _, child := range children {
+				below := accessTo(t, user, child)
+				want := above & readWrite
+				if i == creator && i != anonymous {
+					want |= wire.PermWrite
+				} else if below&^above != 0 {
+					t.Errorf("below %v, user %d gains %q on %s of user %d", entries, i, (below &^ above).Letters(), child, creator)
+				}
+				if want&^below != 0 {
+					t.Errorf("below %v, user %d lacks %q on %s of user %d", entries, i, (want &^ below).Letters(), child, creator)
+				}
+			}
+		}
+	}
+	if created < 75 || refused < 75 {
+		t.Errorf("%d znodes were created, and %d refused; want at least 75 of each", created, refused)
+	}
+}
+
+func TestACL_PreparedLockWorksIfAllItsUsersCanReadTheContenders(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		perms, shared string
-		// Curator reads its predecessor. A private path is deleted with its lock, so that is for this package alone.
-		suitsCurator bool
+		acl         []string
+		isAnonymous bool
+		isRefused   bool
 	}{
-		{perms: "cdrwa", shared: "/locks", suitsCurator: true},
-		{perms: "cdr", shared: lockPath, suitsCurator: true},
-		{perms: "cdr", shared: "/locks"},
+		{acl: []string{"alice:cdrwa", "bob:cdrwa"}},
+		{acl: []string{"admin:cdrwa", "alice:cdrw", "bob:cdr", "anyone:r"}},
+		{acl: []string{"anyone:cdr"}},
+		{acl: []string{"admin:cdrwa", "anyone:cdr"}, isAnonymous: true},
+		{acl: []string{"here:cdr"}, isAnonymous: true},
+		{acl: []string{"alice:cdr", "bob:cdr"}, isRefused: true},
 	} {
 		server := inmemory.Start(t).Addr()
-		both, alice, bob := authenticated(t, server, "alice", "bob"), authenticated(t, server, "alice"), authenticated(t, server, "bob")
-		if c.shared == lockPath {
-			create(t, both, "/locks", "")
+		first, second := authenticated(t, server, "alice"), authenticated(t, server, "bob")
+		if c.isAnonymous {
+			first, second = connect(t, server), connect(t, server)
 		}
-		reserve(t, both, c.shared, c.perms)
-		held := lock(t, alice)
-		if _, _, err := conn(t, bob).Get(t.Context(), held.Path(), false); c.suitsCurator && err != nil {
-			t.Errorf("%+v: reading the holder's znode: %v", c, err)
+		create(t, first, "/locks", "")
+		_, err := conn(t, first).Create(t.Context(), lockPath, nil, digestACL(c.acl...), wire.ModePersistent)
+		require.NoError(t, err)
+		held, err := first.Lock(wait.Context(t), lockPath, recipe.WithLabel("first"))
+		if c.isRefused {
+			if !errors.Is(err, client.ErrACLNotCopied) {
+				t.Errorf("%+v: Lock: %v, want ErrACLNotCopied", c, err)
+			}
+			continue
 		}
-		if _, err := bob.TryLock(t.Context(), lockPath); !errors.Is(err, recipe.ErrLocked) {
+		require.NoError(t, err)
+		if _, err := second.TryLock(t.Context(), lockPath); !errors.Is(err, recipe.ErrLocked) {
 			t.Errorf("%+v: TryLock: %v, want ErrLocked", c, err)
 		}
-		if _, err := authenticated(t, server, "carol").Lock(wait.Context(t), lockPath); !errors.Is(err, wire.NoAuth) {
-			t.Errorf("%+v: Lock of a third user: %v, want NoAuth", c, err)
+		waiter := enqueue(t.Context(), t, second)
+		all := contenders(t, second)
+		if !all[0].Holding || all[0].Label != "first" || all[0].Token != held.Token() || all[len(all)-1].Holding {
+			t.Errorf("%+v: the contenders are %+v, want a holder with the token %d, and a waiter", c, all, held.Token())
 		}
-		waiter := enqueue(t.Context(), t, bob)
 		unlock(t, held)
 		if wait.Receive(t, waiter) == nil {
 			t.Errorf("%+v: the waiter has failed", c)

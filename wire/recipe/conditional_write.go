@@ -139,21 +139,28 @@ func (w *conditionalWrite) withChecks(writes ...wire.Request) (ops []wire.Reques
 }
 
 func (w *conditionalWrite) send(ctx context.Context, conn *connection, base znodeState, wanted Value) (Value, error) {
-	var request wire.Request
+	var results []wire.Result
+	isSent := false
+	submit := func(request wire.Request) (err error) {
+		isSent = true
+		results, err = conn.Multi(ctx, w.withChecks(request)...)
+		return err
+	}
+	var err error
 	switch {
 	case !wanted.Exists:
-		request = &wire.Delete{Path: w.znode, Version: base.Version}
+		err = submit(&wire.Delete{Path: w.znode, Version: base.Version})
 	case base.Exists:
-		request = &wire.SetData{Path: w.znode, Data: wanted.Data, Version: base.Version}
 		wanted.Version = base.Version + 1
+		err = submit(&wire.SetData{Path: w.znode, Data: wanted.Data, Version: base.Version})
 	default:
-		acl, err := w.client.aclBelow(ctx, conn, path.Dir(w.znode))
-		if err != nil {
-			return Value{}, w.createParentsAfter(ctx, conn, err)
-		}
-		request = &wire.Create{Path: w.znode, Data: wanted.Data, ACL: acl}
+		err = w.client.createBelow(ctx, conn, path.Dir(w.znode), client.Inheritance{}, func(acl []wire.ACL) error {
+			return submit(&wire.Create{Path: w.znode, Data: wanted.Data, ACL: acl})
+		})
 	}
-	results, err := conn.Multi(ctx, w.withChecks(request)...)
+	if !isSent {
+		return Value{}, w.createParentsAfter(ctx, conn, err)
+	}
 	if err == nil {
 		return wanted, nil
 	}
@@ -178,7 +185,7 @@ func (w *conditionalWrite) createParentsAfter(ctx context.Context, conn *connect
 	if !errors.Is(failure, wire.NoNode) {
 		return failure
 	}
-	if _, err := w.client.createParents(ctx, conn, w.znode, wire.ModePersistent); err != nil {
+	if err := w.client.createParents(ctx, conn, w.znode, wire.ModePersistent); err != nil {
 		return err
 	}
 	return errConflict

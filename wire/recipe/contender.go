@@ -39,6 +39,8 @@ type contenderData struct {
 	PID   int    `json:"pid"`
 	Label string `json:"label,omitempty"`
 	Held  bool   `json:"held"`
+	// ReadOnly means that the ACL may keep an anonymous contender from recording its grant, so only its position tells.
+	ReadOnly bool `json:"readonly,omitempty"`
 }
 
 func (d contenderData) encode() []byte {
@@ -174,7 +176,7 @@ func describeQueue(ctx context.Context, conn *connection, lockPath string, queue
 		contender.Holding = true // other libraries record no grant, so only the position tells
 		if d, ok := decodeContender(data); ok {
 			contender.Host, contender.PID, contender.Label = d.Host, d.PID, d.Label
-			contender.Holding = d.Held
+			contender.Holding = d.Held || d.ReadOnly
 		}
 		all, remaining = append(all, contender), append(remaining, entry)
 	}

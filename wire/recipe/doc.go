@@ -73,7 +73,8 @@
 //
 // The uuid lets a contender find its znode after the reply to its create was lost. The data are a JSON object with the
 // fields host, pid, label and held. A contender sets held when it is granted the lock, so the znode's mtime is the time
-// of the grant. Its czxid is the fencing token.
+// of the grant. An anonymous contender that may lack the permission to write has the field readonly, and counts as a holder
+// by its position. The znode's czxid is the fencing token.
 //
 // A contender may hold the lock when fewer contenders than the limit are ahead of it. A waiter lists the queue, and watches
 // as many of its nearest predecessors as the limit says. When one of them leaves, it lists the queue again. A waiter that

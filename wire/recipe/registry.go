@@ -108,7 +108,7 @@ func (r *Registration) Deregister(ctx context.Context) error {
 
 // create creates the entry. Its name is unique, so an existing znode is the result of an earlier attempt.
 func (r *Registration) create(ctx context.Context, conn *connection) error {
-	_, _, err := r.client.createEphemeral(ctx, conn, r.znode, *r.data.Load(), wire.ModeEphemeral, r.client.aclBelow)
+	_, err := r.client.createEphemeral(ctx, conn, r.znode, func([]wire.ACL) []byte { return *r.data.Load() }, wire.ModeEphemeral)
 	if errors.Is(err, wire.NodeExists) {
 		return nil
 	}

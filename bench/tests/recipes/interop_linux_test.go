@@ -91,6 +91,39 @@ func TestInterop_CuratorAndTheLockExcludeEachOther(t *testing.T) {
 	checkExclusion(t, inmemory.Start(t).Addr(), curatorContender)
 }
 
+// Curator reads its predecessor, and fails if it may not.
+func TestInterop_CuratorSharesAProtectedLockUnlessTheCommandRefuses(t *testing.T) {
+	t.Parallel()
+	servertest.SkipUnlessLong(t)
+	server := inmemory.Start(t).Addr()
+	const alice = "--auth=digest:alice:password"
+	prepare := func(acl string) {
+		troupe(t, server, "cli", alice, "--auth=digest:bob:password", "create", "-p", lockPath, "", acl).expectExit(0, "")
+	}
+	prepare("auth::cdrw")
+	troupe(t, server, lockArgs(holdUntilEOF, alice)...).expectExit(125, "--acl")
+	for _, acl := range []string{"auth::cdrwa", "auth::cdr,world:anyone:r"} {
+		troupe(t, server, "cli", "delete", lockPath).expectExit(0, "")
+		prepare(acl)
+		holder := troupe(t, server, lockArgs(holdUntilEOF, alice)...)
+		holder.line("token")
+		curator := curatorContender(t, server, "wait", "bob:password")
+		wait.Until(t, "Curator has joined the queue", func() bool {
+			locks := troupe(t, server, "locks", alice, lockPath)
+			locks.expectExit(0, "holding")
+			return locks.printed("waiting")
+		})
+		if curator.printed("token") {
+			t.Fatalf("with %s, Curator holds the lock too", acl)
+		}
+		holder.closeInput()
+		curator.line("token")
+		troupe(t, server, lockArgs(holdUntilEOF, alice, "--no-wait")...).expectExit(124, "is held")
+		curator.closeInput()
+		curator.expectExit(0, "")
+	}
+}
+
 // exclusionTable returns the cells of the manual's table of the clients that exclude each other, beginning with its header.
 func exclusionTable(t *testing.T) (rows [][]string) {
 	page, err := os.ReadFile("../../../cmd/troupe/manual/recipes.md")

@@ -13,40 +13,62 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers/servertest"
 	"troupe/bench/servers/servertest/inmemory"
+	"troupe/wire"
 )
 
-func TestMirror_NewFileIsNoMoreReadableThanItsZnodes(t *testing.T) {
+func TestMirror_NewFileIsPrivateIfTheCommandHasCredentials(t *testing.T) {
 	t.Parallel()
 	server, dir := inmemory.Start(t).Addr(), t.TempDir()
-	ann := []string{"--auth", "digest:ann:password"}
-	for _, put := range [][]string{{"/open/a", "1"}, {"/mixed/a", "1"}, {"--acl", "auth::cdrwa", "/mixed/secret", "1"}} {
-		require.NoError(t, exec.Command(servertest.TroupeBinary(t), append([]string{"cli", "-s", server, ann[0], ann[1], "put"}, put...)...).Run())
-	}
+	observe(t, server).create("/a", "1")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "plain"), nil, 0o666))
 	plain, err := os.Stat(filepath.Join(dir, "plain"))
 	require.NoError(t, err)
+	const ann = "--auth=digest:ann:password"
 	for _, c := range []struct {
-		args []string
-		want fs.FileMode
+		file    string
+		flags   []string
+		want    fs.FileMode
+		isNoted bool
 	}{
-		{[]string{"/open/a"}, plain.Mode()},
-		{[]string{"--instances", "/open"}, plain.Mode()},
-		{[]string{"--instances", "/open/not/yet"}, plain.Mode()},
-		{[]string{"/mixed/secret"}, 0o600},
-		{[]string{"--instances", "/mixed"}, 0o600},
-		{[]string{"--instances", "/mixed/secret/not-yet"}, 0o600},
+		{file: "anonymous", want: plain.Mode()},
+		{file: "anonymous", flags: []string{ann}, want: plain.Mode()},
+		{file: "private", flags: []string{ann}, want: 0o600, isNoted: true},
+		{file: "private", flags: []string{ann}, want: 0o600},
+		{file: "private", flags: []string{ann, "--mode=0640"}, want: 0o640},
+		{file: "beyond-the-umask", flags: []string{ann, "--mode=666"}, want: 0o666},
+		{file: "narrow", flags: []string{"--mode=0400"}, want: 0o400},
 	} {
-		file := filepath.Join(t.TempDir(), "file")
-		troupe(t, server, append(append([]string{"mirror", "--once", ann[0], ann[1]}, c.args...), file)...).expectExit(0, "")
+		file := filepath.Join(dir, c.file)
+		mirror := troupe(t, server, append([]string{"mirror", "--once", "/a", file}, c.flags...)...)
+		mirror.expectExit(0, "")
 		info, err := os.Stat(file)
 		require.NoError(t, err)
-		if info.Mode() != c.want {
-			t.Errorf("mirror %v: the mode is %v, want %v", c.args, info.Mode(), c.want)
+		if isNoted := mirror.printed("pass --mode"); info.Mode() != c.want || isNoted != c.isNoted {
+			t.Errorf("%+v: the mode is %v, and noted: %t", c, info.Mode(), isNoted)
 		}
+	}
+	for _, mode := range []string{"rw", "0", "4755", "0888"} {
+		troupe(t, server, "mirror", "--once", "--mode", mode, "/a", filepath.Join(dir, "refused")).expectExit(2, "want octal")
 	}
 }
 
-func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
+func TestMirror_UnreadableInstancesNeverPassForAShorterList(t *testing.T) {
+	t.Parallel()
+	server, file := inmemory.Start(t).Addr(), filepath.Join(t.TempDir(), "list")
+	require.NoError(t, os.WriteFile(file, []byte("old\n"), 0o600))
+	o := observe(t, server)
+	o.create("/web", "")
+	_, err := o.conn().Create(t.Context(), "/web/hidden", nil, []wire.ACL{{Perms: wire.PermWrite, ID: wire.OpenACL[0].ID}}, wire.ModePersistent)
+	require.NoError(t, err)
+	mirror := troupe(t, server, "mirror", "--instances", "/web", file)
+	mirror.line("troupe mirror: /web: the list would lack unreadable instances")
+	expectFile(t, file, "old\n")
+	o.create("/web/a", "")
+	awaitFile(t, file, "a\n")
+	troupe(t, server, "mirror", "--once", "--instances", "/web", file+".once").expectExit(1, "would lack unreadable instances")
+}
+
+func TestLock_RefusesOnlyACommandThatIsSetuid(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("only root can make a setuid program of another user")
@@ -58,38 +80,25 @@ func TestLock_RefusesACommandThatItCouldNotStop(t *testing.T) {
 		require.NoError(t, os.Chown(file, 65534, 65534))
 		require.NoError(t, syscall.Chmod(file, 0o4755))
 	}
-	for name, script := range map[string]string{
-		"privileged": "#!/usr/bin/env bash\nset -e\ncd / && sudo job\n",
-		"optional":   "#!/bin/sh\ninstall() { sudo job; }\nif false; then sudo job; fi\ntest -n \"$1\" || optional again\n",
-		"guarded":    "#!/bin/sh\ncommand -pv sudo\ncd / || sudo job\n[ -n \"$1\" ] && cd / && sudo job\ntrue\n",
-	} {
-		require.NoError(t, exec.Command("sh", "-c", `printf %s "$1" >"$0"; chmod +x "$0"`, filepath.Join(bin, name), script).Run())
-	}
+	require.NoError(t, exec.Command("sh", "-c", `printf '#!/bin/sh\nset -e\nsudo reload-web\n' >"$0"; chmod +x "$0"`, filepath.Join(bin, "deploy")).Run())
 	for _, c := range []struct {
-		command []string
+		args    []string
 		refused bool
 	}{
-		{[]string{"sudo", "job"}, true},
-		{[]string{"helper"}, true},
-		{[]string{"timeout", "60", "env", "A=1", "sudo", "job"}, true},
-		{[]string{"sh", "-ec", "cd / && nice sudo job | cat"}, true},
-		{[]string{"sh", "-c", "echo sudo job | helper; command -v sudo"}, false},
-		{[]string{"timeout", "60", "echo", "sudo"}, false},
-		{[]string{"privileged"}, true},
-		{[]string{"sh", "-c", "nice privileged | cat"}, true},
-		{[]string{"bash", "-u", filepath.Join(bin, "privileged")}, true},
-		{[]string{"bash", "-euo", "pipefail", "-c", "sudo job"}, true},
-		{[]string{"optional"}, false},
-		{[]string{"guarded"}, false},
+		{args: []string{"--", "sudo", "job"}, refused: true},
+		{args: []string{"--", "helper"}, refused: true},
+		{args: []string{"--allow-setuid", "--", "sudo", "job"}},
+		{args: []string{"--", "sh", "-ec", "cd / && sudo job"}},
+		{args: []string{"--", "deploy"}},
 	} {
-		lock := append([]string{servertest.TroupeBinary(t), "lock", "-s", server, lockPath, "--"}, c.command...)
+		lock := append([]string{servertest.TroupeBinary(t), "lock", "-s", server, lockPath}, c.args...)
 		withPath := func(args ...string) *process {
 			return start(t, exec.Command("env", append([]string{"PATH=" + bin + ":" + os.Getenv("PATH")}, args...)...))
 		}
 		withPath(lock...).expectExit(0, "") // root can stop anything
 		unprivileged := withPath(append([]string{setpriv, "--bounding-set", "-kill", "--inh-caps", "-kill"}, lock...)...)
 		if c.refused {
-			unprivileged.expectExit(125, "sudo troupe lock PATH -- COMMAND")
+			unprivileged.expectExit(125, "--allow-setuid")
 		} else {
 			unprivileged.expectExit(0, "")
 		}

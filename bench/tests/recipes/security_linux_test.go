@@ -34,8 +34,13 @@ func TestCommands_WorkWithTLSAuthenticationAndChroot(t *testing.T) {
 	as("alice", "lock", append([]string{"--acl", "auth::cdrwa", lockPath}, holdUntilEOF...)...).line("token")
 	as("alice", "locks", lockPath).expectExit(0, "holding")
 	as("alice", "lock", "--no-wait", lockPath, "--", "true").expectExit(124, "is held")
-	as("bob", "lock", lockPath, "--", "true").expectExit(125, "an ACL forbids this to your user; check the path, and whether --server needs a chroot")
-	as("bob", "locks", "/").expectExit(0, "skipping /locks/job")
+	as("bob", "lock", lockPath, "--", "true").expectExit(125, "this client may not read /locks/job (NoAuth); pass --acl")
+	as("bob", "lock", "--acl", "auth::cdrwa", lockPath, "--", "true").expectExit(125, "an ACL forbids this to your user; check the path, and whether --server needs a chroot")
+	partial := as("bob", "locks", "/")
+	if partial.expectExit(1, "skipping /locks/job"); partial.printed("Nobody") {
+		t.Error("locks says that nobody holds a lock, although it could not read all")
+	}
+	as("bob", "locks", "--json", "/").expectExit(1, `"code":"NoAuth","contenders":[],"unreadable":1}`)
 	as("bob", "lock", "--acl", "auth::cdrwa", "/locks/other", "--", "true").expectExit(0, "")
 	observe(t, server.Addr).create("/app/open", "")
 	for _, command := range []string{"lock", "register"} {

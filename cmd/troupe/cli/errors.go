@@ -67,6 +67,10 @@ func zkCliError(err error, path string) error {
 	if known, ok := errors.AsType[*commandError](err); ok {
 		return known
 	}
+	if code, ok := errors.AsType[wire.ErrorCode](err); ok && errors.Is(err, client.ErrACLNotCopied) {
+		const remedy = "Give the znode an ACL, after the data of create or with put --acl, or authenticate as a user who has all permissions there"
+		return &commandError{fmt.Sprintf("%v; %v. %s", zkCliError(code, path), err, remedy), output.CodeOf(code)}
+	}
 	code := wire.ConnectionLoss
 	detail := ""
 	switch {

@@ -55,7 +55,7 @@ func TestPutAndCat_KeepEveryByte(t *testing.T) {
 	expectData(t, server, "/new", "")
 }
 
-func TestPut_RefusesLikelyMistakes(t *testing.T) {
+func TestPut_StoresAnyArgumentButNoEmptyInput(t *testing.T) {
 	server := zktest.Start(t).Addr()
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("app.conf", []byte("a=1"), 0o600))
@@ -70,18 +70,14 @@ func TestPut_RefusesLikelyMistakes(t *testing.T) {
 		in            io.Reader
 		refusal, want string
 	}{
-		{args: []string{"/a"}, in: null},
-		{args: []string{"/a"}, in: null},
-		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "the input is empty"},
-		{args: []string{"/new"}, in: emptyFile, refusal: "the input is empty"},
-		{args: []string{"/a", "other.conf"}, want: "other.conf"},
-		{args: []string{"/new"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},
-		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "the input is empty", want: "other.conf"},
-		{args: []string{"/a"}, in: null, refusal: "the input is empty", want: "other.conf"},
-		{args: []string{"/a", "app.conf"}, refusal: "printf %s NAME | troupe cli put PATH", want: "other.conf"},
-		{args: []string{"/a"}, in: strings.NewReader("app.conf"), want: "app.conf"},
-		{args: []string{"/a", "-"}, in: strings.NewReader("piped"), refusal: "leave out the hyphen", want: "app.conf"},
-		{args: []string{"/a", "."}, want: "."},
+		{args: []string{"/a", "app.conf"}, want: "app.conf"},
+		{args: []string{"/new"}, in: emptyFile, refusal: "--allow-empty", want: "app.conf"},
+		{args: []string{"/new"}, in: null, refusal: "--allow-empty", want: "app.conf"},
+		{args: []string{"/a"}, in: strings.NewReader(""), refusal: "--allow-empty", want: "app.conf"},
+		{args: []string{"--allow-empty=no", "/a"}, in: null, refusal: "Unrecognized option", want: "app.conf"},
+		{args: []string{"--allow-empty", "/a"}, in: null},
+		{args: []string{"/a", "--allow-empty"}, in: strings.NewReader("piped"), want: "piped"},
+		{args: []string{"/a", "-"}, in: strings.NewReader("piped"), want: "-"},
 		{args: []string{"/a", ""}},
 	} {
 		_, errs, err := runOnce(t.Context(), server, c.in, append([]string{"put"}, c.args...)...)
@@ -92,19 +88,24 @@ func TestPut_RefusesLikelyMistakes(t *testing.T) {
 	}
 }
 
-func TestPut_CreatesNothingMoreOpenThanItsParent(t *testing.T) {
+func TestPutAndCreate_MakeNothingMoreOpenThanItsParent(t *testing.T) {
 	const ann, clearText = "addauth digest ann:pw\n", "sent in clear text"
 	cases := []scriptCase{{script: "put /open/a 1\ngetAcl /open/a", stdout: "'world,'anyone\n: cdrwa\n"}}
-	for _, perms := range []string{"cdrwa", "cdr", "c"} { // the ACL is visible, masked, and unreadable
+	for _, perms := range []string{"cdrwa", "cdr"} { // the ACL is visible, and masked
 		root := "/" + perms
 		script := fmt.Sprintf("create %[1]s x auth::%[2]s\nput %[1]s/a/b 1\nput %[1]s/a/b 2\ncreate -p %[1]s/c/d\ncat %[1]s/a/b", root, perms)
 		cases = append(cases, scriptCase{script: ann + script, stdout: "Created " + root + "\nCreated " + root + "/c/d\n2", stderr: clearText})
-		for _, znode := range []string{"/a", "/a/b", "/c"} {
+		for _, znode := range []string{"/a", "/a/b", "/c", "/c/d"} {
 			cases = append(cases, scriptCase{script: "cat " + root + znode, stderr: "Insufficient permission", fails: true})
 		}
 	}
 	checkScripts(t, zktest.Start(t).Addr(), append(cases, []scriptCase{
-		{script: "create /drop x world:anyone:c\nput /drop/a 1", stdout: "Created /drop\n", stderr: "explicit ACL", fails: true},
+		{script: "create /drop x world:anyone:c\nput /drop/a 1", stdout: "Created /drop\n", stderr: "put --acl", fails: true},
+		{script: ann + "create /drop/a 1", stderr: "may not read /drop", fails: true},
+		{script: ann + "create /shared x auth::cdrwa,world:anyone:cr\ncreate /shared/old", stdout: "Created /shared\nCreated /shared/old\n", stderr: clearText},
+		{script: "create -s /shared/ 1", stderr: "are masked", fails: true},
+		{script: "create -p /shared/old"},
+		{script: "create -p /shared/a/b 1 world:anyone:cr", stdout: "Created /shared/a/b\n"},
 		{script: "put --acl world:anyone:r /drop/a 1\ncat /drop/a", stdout: "1"},
 		{script: "put --acl world:anyone:cr /drop/b/c 1\ncat /drop/b/c", stdout: "1"},
 		{script: "put --acl world:anyone /open/a 2", stderr: "want scheme:id:permissions", fails: true},
@@ -121,6 +122,13 @@ func TestSetACL_ReachesTheWholeSubtreeWhetherItTakesOrGivesAccess(t *testing.T) 
 		{script: "setAcl -R /a ip:192.0.2.1:r"},
 		{script: "cat /a/b/c/d", stderr: "Insufficient permission", fails: true},
 	})
+}
+
+func TestCreate_KeepsZooKeepersDefaultInZkCli(t *testing.T) {
+	server := zktest.Start(t).Addr()
+	script := strings.NewReader("addauth digest ann:pw\ncreate /app x auth::cdrwa\ncreate /app/a open\n")
+	require.NoError(t, run(t.Context(), shellOptions{server: server, timeout: 30 * time.Second, asZkCli: true}, nil, script, io.Discard, io.Discard))
+	expectData(t, server, "/app/a", "open")
 }
 
 func TestPut_EmptiesAZnodeThatItMayNotRead(t *testing.T) {
@@ -142,7 +150,7 @@ func TestPut_ChangesNothingWhenItFails(t *testing.T) {
 	}{
 		{"put -v 0 /app new", nil, "version No is not valid : /app"},
 		{"put -v 0 /missing/app new", nil, "Node does not exist: /missing/app"},
-		{"put /app two words", nil, "put [-v version] [--acl acl] path [data]"},
+		{"put /app two words", nil, "put [-v version] [--acl acl] [--allow-empty] path [data]"},
 		{"put app", nil, "Path must start with /"},
 		{"put /app", io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errors.New("bad disk"))), "bad disk"},
 		{"put /missing/app", bytes.NewReader(make([]byte, 2<<20)), "jute.maxbuffer"},

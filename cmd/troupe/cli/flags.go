@@ -8,7 +8,8 @@ import (
 // flagSet describes the flags of a command.
 type flagSet struct {
 	letters   string   // one-letter flags: "sv:" means -s, and -v with a value
-	longNames []string // flags with longer names, all of which have a value
+	longNames []string // flags with longer names and a value
+	switches  []string // flags with longer names and no value
 	exclusive bool     // at most one flag may be given
 	required  string   // if not "", at least one flag must be given; the error message quotes this text
 }
@@ -47,6 +48,8 @@ func (f flagSet) parse(words []string) (*parsedArgs, error) {
 				value = words[i]
 			}
 			p.longFlags[name] = value
+		case len(w) > 1 && w[0] == '-' && !attached && slices.Contains(f.switches, name):
+			p.longFlags[name] = ""
 		case w == "--":
 			p.args = append(p.args, words[i+1:]...)
 			i = len(words)

@@ -118,8 +118,8 @@ func runOurs(t *testing.T, server, script string) printed {
 	}
 	defer in.Close()
 	var out, errs bytes.Buffer
-	s := shellOptions{server: server, timeout: 30 * time.Second, version: "3.9.6-test"}
-	if err := run(t.Context(), s, nil, in, &out, &errs); err != nil && !errors.Is(err, output.ErrFailed) {
+	s := shellOptions{server: server, timeout: 30 * time.Second, version: "3.9.6-test", asZkCli: true}
+	if err := run(t.Context(), s, nil, in, &out, &errs); err != nil && !errors.Is(err, output.ErrFailed) && !errors.Is(err, ErrUnknownCommand) {
 		t.Fatal(err)
 	}
 	return sortOut(out.String(), errs.String())

@@ -30,7 +30,7 @@ connect 127.0.0.1:2182`,
   -t <ms>    TTL: delete the znode once it has no children and is unchanged for this long
   -b         the data are given in base64
   data       in quotes if it contains spaces
-  acl        such as world:anyone:r or auth::cdrwa; the default is world:anyone:cdrwa
+  acl        such as world:anyone:r or auth::cdrwa; the default is the parent's ACL, and in zkCli.sh world:anyone:cdrwa
 create -p /app/greeting "hello, world"`,
 	"delete": `Delete a znode without children.
   -v <version>   only if the data have this version
@@ -85,6 +85,7 @@ printwatches off`,
 	"put": `Store data in a znode. A missing znode and its parents are created, with their parent's ACL.
   -v <version>   only if the znode exists, and its data have this version
   -acl <acl>     the znode's ACL, such as sasl:app:cdrwa; it also replaces that of an existing znode
+  -allow-empty   store the standard input even if it is empty
   data           without it, 'troupe cli put PATH <FILE' stores exactly the bytes of the standard input
 put /config/app "workers=4"`,
 	"quit": `Close the session and exit the shell.

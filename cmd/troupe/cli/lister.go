@@ -21,8 +21,10 @@ type lister struct {
 	*invocation
 	setsWatches bool
 	sortsNames  bool
-	features    wire.Features       // known after prefetch
-	prefetched  map[string][]string // the names of children by parent, without the leaves; nil unless prefetch has succeeded
+	// noticesOmissions means that the caller fails by itself if a znode is missing from the results, as a deletion does.
+	noticesOmissions bool
+	features         wire.Features       // known after prefetch
+	prefetched       map[string][]string // the names of children by parent, without the leaves; nil unless prefetch has succeeded
 }
 
 // listing is the outcome of a getChildren.
@@ -33,8 +35,8 @@ type listing struct {
 }
 
 // prefetch lists a whole subtree with one request, if the server supports that. Such a list silently omits unreadable
-// znodes, so it is used only if its length matches the descendant count. After an error, the walk meets that error itself,
-// or does without the list.
+// znodes, so it is used only if its length matches the descendant count at the same zxid. After an error, the walk meets that
+// error itself, or does without the list.
 func (l *lister) prefetch(root string) {
 	conn, err := l.Wait(l.ctx)
 	if err != nil || l.setsWatches {
@@ -48,8 +50,10 @@ func (l *lister) prefetch(root string) {
 	if err != nil || count == 0 || count > maxPrefetch {
 		return
 	}
+	countedAt := conn.LastZxid()
 	below, err := conn.ListRecursive(l.ctx, root, count+1)
-	if err != nil || len(below) != count {
+	mayHideZnodes := conn.LastZxid() != countedAt && !l.noticesOmissions // a new znode may make up for an unreadable one
+	if err != nil || len(below) != count || mayHideZnodes {
 		return
 	}
 	l.prefetched = map[string][]string{}

@@ -78,7 +78,7 @@ func TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips(t *testing.T)
 		{script: "ls -R /", chroot: "/wide", want: "\n/9/98\n", maxRequests: 5},
 		{script: "ls -R /wide", shellOptions: shortFrames, want: "/wide/9/98\n", maxRequests: 1206},
 		{script: "ls -R /secret", want: "Insufficient permission : /secret/1/5/unreadable", maxRequests: 307},
-		{script: "ls -R -w /wide/2\ncreate /wide/2/7/new", want: "NodeChildrenChanged path:/wide/2/7 ", maxRequests: 102},
+		{script: "ls -R -w /wide/2\ncreate /wide/2/7/new", want: "NodeChildrenChanged path:/wide/2/7 ", maxRequests: 104},
 		{script: "deleteall /secret\ngetAllChildrenNumber /secret", want: "Insufficient permission : /secret/1/5/unreadable\n301\n", maxRequests: 307},
 		{script: "deleteall /fixed -b 50\nls -R /fixed", shellOptions: asJSON, want: `"/fixed/1/parent/child"`, maxRequests: 16},
 		{script: "deleteall /leaf -b 5000\nls /leaf", shellOptions: asJSON, want: `"deleted":1202,"ok":true`, maxRequests: 7},

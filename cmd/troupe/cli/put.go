@@ -1,10 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -28,47 +27,11 @@ func put(c *invocation) error {
 			return usageErrorf("%v", err)
 		}
 	}
-	if err := refuseMistake(c, path, c.args[1]); err != nil {
-		return err
+	// A command that fails leaves an empty pipe or file.
+	if _, allowed := c.longFlags["allow-empty"]; c.dataWasInput && c.args[1] == "" && !allowed {
+		return usageErrorf("Nothing was stored, because the input is empty. To store it anyway, pass --allow-empty")
 	}
 	return store(c, path, []byte(c.args[1]), version, acl)
-}
-
-// refuseMistake returns an error for a value that is probably not the one that the user means to store.
-func refuseMistake(c *invocation, path, value string) error {
-	if !c.dataWasInput {
-		if value == "-" {
-			return usageErrorf("Nothing was stored. To store the standard input, leave out the hyphen. To store a hyphen, use set or create")
-		}
-		if info, err := os.Stat(value); err == nil && info.Mode().IsRegular() {
-			return usageErrorf("Nothing was stored, because %q is the name of a file. To store its content, run: troupe cli put PATH <FILE. "+
-				"To store the name itself, run: printf %%s NAME | troupe cli put PATH, or use set or create", value)
-		}
-		return nil
-	}
-	if value != "" {
-		return nil
-	}
-	// A command that fails leaves an empty pipe or file. Only /dev/null may stand for an empty znode, if that empties none.
-	if isNullDevice(c.shell.dataInput) {
-		switch old, err := c.Exists(c.ctx, path, false); {
-		case errors.Is(err, wire.NoNode), err == nil && old.DataLength == 0:
-			return nil
-		case err != nil && !errors.Is(err, wire.NoAuth):
-			return zkCliError(err, path)
-		}
-	}
-	return usageErrorf("Nothing was stored, because the input is empty. To store an empty value, run: troupe cli put PATH ''")
-}
-
-func isNullDevice(in io.Reader) bool {
-	file, ok := in.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	null, nullErr := os.Stat(os.DevNull)
-	return err == nil && nullErr == nil && os.SameFile(info, null)
 }
 
 // store sets a znode's data, and creates the znode if any version will do. Without an ACL, a new znode inherits its parent's.
@@ -91,24 +54,31 @@ func store(c *invocation, path string, data []byte, version int32, acl []wire.AC
 }
 
 // createInheriting creates a persistent znode, with its parent's ACL unless one is given.
-func createInheriting(c *invocation, api client.API, path string, data []byte, acl []wire.ACL) (err error) {
-	if acl == nil {
-		parent := path[:max(strings.LastIndexByte(path, '/'), 1)]
-		if acl, err = api.ChildACL(c.ctx, parent); errors.Is(err, wire.NoAuth) {
-			return &commandError{fmt.Sprintf("%v; the ACL of %s is hidden from an anonymous client, so pass --auth, or an explicit ACL",
-				zkCliError(err, path), parent), output.CodeOf(err)}
-		} else if err != nil {
+func createInheriting(c *invocation, api client.API, path string, data []byte, acl []wire.ACL) error {
+	return withACLOfNewZnode(c, api, path, acl, func(acl []wire.ACL) error {
+		_, err := api.Create(c.ctx, path, data, acl, wire.ModePersistent)
+		return err
+	})
+}
+
+// withACLOfNewZnode calls create with an explicit ACL or, if that is nil, with the inherited one.
+func withACLOfNewZnode(c *invocation, api client.API, path string, explicit []wire.ACL, create func([]wire.ACL) error) error {
+	if explicit != nil {
+		return create(explicit)
+	}
+	parent := path[:max(strings.LastIndexByte(path, '/'), 1)]
+	if c.State() != client.ConnectedReadOnly { // the previous command may have created or protected the parent through another server
+		if err := api.Sync(c.ctx, cmp.Or(strings.TrimSuffix(path, "/"), "/")); err != nil {
 			return err
 		}
 	}
-	_, err = api.Create(c.ctx, path, data, acl, wire.ModePersistent)
-	return err
+	return api.CreateInheriting(c.ctx, parent, client.Inheritance{}, create)
 }
 
 // overwrite sets the data of an existing znode, and its ACL if one is given. No multi can do both. So the ACL comes first
 // if it may hide the data, and otherwise last, because it may forbid the write.
 func overwrite(c *invocation, path string, data []byte, version int32, acl []wire.ACL) error {
-	isSecret := acl != nil && acltext.PermsOfAnybody(acl)&wire.PermRead == 0
+	isSecret := acl != nil && wire.PermsOfAnybody(acl)&wire.PermRead == 0
 	if isSecret {
 		if err := ensureACL(c, path, acl); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,11 +31,33 @@ func setACL(c *invocation) error {
 	return setSubtreeACL(c, path, acl, version)
 }
 
-// aclOutcome has the errors of one znode in a recursive setAcl.
-type aclOutcome struct{ list, set error }
+// aclOutcome is what has happened to one znode in a recursive setAcl.
+type aclOutcome struct {
+	list, set error
+	isListed  bool
+	names     []string
+	cversion  int32      // as of that listing
+	previous  []wire.ACL // nil if it was not read
+	isStaged  bool       // the znode has the staging ACL
+	// hasUnknownChildren means that children came or went after the listing, and before the ACL kept their creators out.
+	hasUnknownChildren bool
+}
 
-// setSubtreeACL lists each znode before it sets the ACL, which may take the caller's access away, and if need be
-// afterwards, because the ACL may also grant it.
+type aclEntry = treewalk.Entry[aclOutcome]
+
+// subtreeACL sets the ACL of a subtree. It lists a znode only after the change, because until then other clients may create
+// children. If the new ACL keeps the caller from listing, a staging ACL comes first, which also has the previous permissions
+// to read and administer.
+type subtreeACL struct {
+	*invocation
+	conn    *client.Conn
+	acl     []wire.ACL
+	version int32
+
+	mayList bool      // the caller may list a znode that has the new ACL
+	probed  *aclEntry // the leaf that has got the new ACL before the walk; nil if there is none
+}
+
 func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) error {
 	if _, _, err := c.Get(c.ctx, path, false); err != nil {
 		return zkCliError(err, path)
@@ -43,41 +66,27 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 	if err != nil {
 		return zkCliError(err, path)
 	}
-	list := func(e *treewalk.Entry[aclOutcome]) []wire.Request {
-		return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
-	}
-	onList := func(e *treewalk.Entry[aclOutcome], reply client.Reply) {
-		var body wire.Body
-		body, e.Value.list = reply.Body()
-		if children, ok := body.(*wire.NamesStatReply); ok {
-			for _, name := range slices.Sorted(slices.Values(children.Names)) {
-				e.AddChild(name)
-			}
+	s := &subtreeACL{invocation: c, conn: conn, acl: acl, version: version}
+	s.mayList = wire.PermsOfAnybody(acl)&wire.PermRead != 0 ||
+		slices.ContainsFunc(acl, func(entry wire.ACL) bool { return entry.ID.Scheme == "auth" && entry.Perms&wire.PermRead != 0 })
+	if !s.mayList {
+		if err := s.probe(path); err != nil {
+			return zkCliError(err, path)
 		}
 	}
-	set := func(e *treewalk.Entry[aclOutcome]) []wire.Request {
-		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: acl, Version: version}}
-	}
-	read := func(batch []*treewalk.Entry[aclOutcome]) error {
-		if err := treewalk.Pipeline(c.ctx, conn, batch, list, onList); err != nil {
-			return err
-		}
-		if err := treewalk.Pipeline(c.ctx, conn, batch, set, func(e *treewalk.Entry[aclOutcome], reply client.Reply) { e.Value.set = reply.Err() }); err != nil {
-			return err
-		}
-		unlisted := slices.DeleteFunc(slices.Clone(batch), func(e *treewalk.Entry[aclOutcome]) bool { return !errors.Is(e.Value.list, wire.NoAuth) })
-		return treewalk.Pipeline(c.ctx, conn, unlisted, list, onList)
-	}
-	const batchSize = 500
 	refused := 0
 	var unlisted error
-	err = treewalk.Walk(&treewalk.Entry[aclOutcome]{Path: path}, batchSize, read, func(e *treewalk.Entry[aclOutcome]) error {
-		if e.Value.set != nil {
+	err = treewalk.Walk(&aclEntry{Path: path}, walkBatchSize, s.change, func(e *aclEntry) error {
+		if e.Value.set != nil && (e.Path == path || !errors.Is(e.Value.set, wire.NoNode)) {
 			c.warn(fmt.Sprint(zkCliError(e.Value.set, e.Path)))
 			refused++
 		}
-		if unlisted == nil && !errors.Is(e.Value.list, wire.NoNode) {
+		switch {
+		case unlisted != nil, errors.Is(e.Value.list, wire.NoNode):
+		case e.Value.list != nil:
 			unlisted = zkCliError(e.Value.list, e.Path)
+		case e.Value.hasUnknownChildren:
+			unlisted = failedAtServer("%s has got children meanwhile, which keep their ACL, because the new one does not let you list them", e.Path)
 		}
 		return nil
 	})
@@ -88,4 +97,113 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 		return failedAtServer("%d znode(s) kept their ACL", refused)
 	}
 	return unlisted
+}
+
+// probe sets the ACL of one leaf, to learn whether the caller can still list it. Only the server knows that, since the caller
+// may be a super user, and staging without need would raise every ACL version twice.
+func (s *subtreeACL) probe(root string) error {
+	leaf := []*aclEntry{{Path: root}}
+	for {
+		if err := s.list(leaf); err != nil || leaf[0].Value.list != nil {
+			return err
+		}
+		if len(leaf[0].Value.names) == 0 {
+			break
+		}
+		leaf[0] = &aclEntry{Path: childPath(leaf[0].Path, slices.Max(leaf[0].Value.names))} // a queue's last is the least likely to go
+	}
+	if err := s.setFinal(leaf); err != nil || leaf[0].Value.set != nil {
+		return err
+	}
+	s.probed = leaf[0]
+	_, _, err := s.conn.Children(s.ctx, s.probed.Path, false)
+	s.mayList = err == nil
+	if errors.As(err, new(wire.ErrorCode)) {
+		return nil
+	}
+	return err
+}
+
+// change gives a batch of znodes the new ACL, and adds their children to the walk.
+func (s *subtreeACL) change(batch []*aclEntry) error {
+	pending := slices.DeleteFunc(slices.Clone(batch), func(e *aclEntry) bool {
+		isProbed := s.probed != nil && e.Path == s.probed.Path
+		if isProbed && !s.mayList {
+			e.Value = s.probed.Value
+		}
+		return isProbed
+	})
+	var err error
+	if s.mayList { // after an error, the connection or the context has ended, so the later steps send nothing
+		err = cmp.Or(s.setFinal(pending), s.list(batch))
+	} else {
+		err = cmp.Or(s.stage(pending), s.list(pending), s.setFinal(pending))
+	}
+	for _, e := range batch {
+		for _, name := range slices.Sorted(slices.Values(e.Value.names)) {
+			e.AddChild(name)
+		}
+		e.Value.names = nil
+	}
+	return err
+}
+
+func (s *subtreeACL) list(batch []*aclEntry) error {
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+		return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
+	}, func(e *aclEntry, reply client.Reply) {
+		var body wire.Body
+		body, e.Value.list = reply.Body()
+		if children, ok := body.(*wire.NamesStatReply); ok {
+			e.Value.names = children.Names
+			e.Value.cversion = children.Stat.Cversion
+			e.Value.isListed = true
+		}
+	})
+}
+
+// stage ignores refusals. The final change meets them too, or notices the children that were created for lack of staging.
+func (s *subtreeACL) stage(batch []*aclEntry) error {
+	err := treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+		return []wire.Request{&wire.GetACL{Path: e.Path}}
+	}, func(e *aclEntry, reply client.Reply) {
+		body, _ := reply.Body()
+		if previous, ok := body.(*wire.ACLReply); ok {
+			e.Value.previous = previous.ACL
+			if len(previous.ACL) == 0 { // ClickHouse Keeper's reply for an open znode
+				e.Value.previous = wire.OpenACL
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+		staging := slices.Clone(s.acl)
+		for _, entry := range e.Value.previous {
+			if entry.Perms &= wire.PermRead | wire.PermAdmin; entry.Perms != 0 {
+				staging = append(staging, entry)
+			}
+		}
+		if len(staging) == len(s.acl) {
+			return nil
+		}
+		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: staging, Version: s.version}}
+	}, func(e *aclEntry, reply client.Reply) { e.Value.isStaged = reply.Err() == nil })
+}
+
+func (s *subtreeACL) setFinal(batch []*aclEntry) error {
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+		version := s.version
+		if e.Value.isStaged && version != client.AnyVersion {
+			version++
+		}
+		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: s.acl, Version: version}}
+	}, func(e *aclEntry, reply client.Reply) {
+		var body wire.Body
+		body, e.Value.set = reply.Body()
+		if changed, ok := body.(*wire.StatReply); ok && e.Value.isListed && !e.Value.isStaged {
+			e.Value.hasUnknownChildren = changed.Stat.Cversion != e.Value.cversion
+		}
+	})
 }

@@ -175,6 +175,10 @@ func smallReply(xid wire.Xid, req wire.Request) *wire.Reply {
 	switch q := req.(type) {
 	case *wire.Create:
 		r.Body = &wire.PathReply{Path: q.Path}
+	case *wire.Sync:
+		r.Body = &wire.PathReply{Path: q.Path}
+	case *wire.GetACL:
+		r.Body = &wire.ACLReply{ACL: wire.OpenACL}
 	case *wire.GetData:
 		r.Body = &wire.DataReply{Data: []byte("evil \x1b[31m data")}
 	case *wire.GetChildren:

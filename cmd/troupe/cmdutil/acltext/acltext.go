@@ -20,13 +20,3 @@ func Parse(text string) (acl []wire.ACL, err error) {
 	}
 	return acl, nil
 }
-
-// PermsOfAnybody returns what an ACL permits to world:anyone.
-func PermsOfAnybody(acl []wire.ACL) (perms wire.Perm) {
-	for _, entry := range acl {
-		if entry.ID == wire.OpenACL[0].ID {
-			perms |= entry.Perms
-		}
-	}
-	return perms
-}

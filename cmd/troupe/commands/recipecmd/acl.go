@@ -15,7 +15,7 @@ import (
 // decides who may add and delete its children. It is not changed, because other applications may depend on it.
 func (f *connectFlags) warnIfUnprotected(ctx context.Context, cmd *cobra.Command, c *recipe.Client, path string) {
 	wanted, err := acltext.Parse(f.acl)
-	denied := (wire.PermCreate | wire.PermDelete | wire.PermAdmin) &^ acltext.PermsOfAnybody(wanted)
+	denied := (wire.PermCreate | wire.PermDelete | wire.PermAdmin) &^ wire.PermsOfAnybody(wanted)
 	if err != nil || denied == 0 {
 		return
 	}
@@ -26,8 +26,8 @@ func (f *connectFlags) warnIfUnprotected(ctx context.Context, cmd *cobra.Command
 	if err != nil {
 		return
 	}
-	if existing, _, err := conn.GetACL(ctx, path); err == nil && acltext.PermsOfAnybody(existing)&denied != 0 {
+	if existing, _, err := conn.GetACL(ctx, path); err == nil && wire.PermsOfAnybody(existing)&denied != 0 {
 		notef(cmd, "--acl does not protect %s, which exists already with world:anyone:%s; change that with 'troupe cli setAcl'",
-			path, acltext.PermsOfAnybody(existing).Letters())
+			path, wire.PermsOfAnybody(existing).Letters())
 	}
 }

@@ -30,8 +30,8 @@ if this process is. Signals to the process group, such as Ctrl-C, reach the comm
 as under flock, and a signal to this process alone goes to the command's main
 process. Processes that the command leaves behind keep the lock held, and are
 stopped after --grace. --keep-daemons exempts daemons, once the command has exited
-by itself. A command that could not be stopped, such as one under sudo, is refused.
-See 'troupe help wrapped-commands'.
+by itself. A setuid command such as sudo could not be stopped, and is refused unless
+you pass --allow-setuid. See 'troupe help wrapped-commands'.
 
 $TROUPE_FENCING_TOKEN is a number that grows with each grant. Only that token
 protects against a holder whose machine was paused: see 'troupe help concepts'.
@@ -53,6 +53,7 @@ type lockCommand struct {
 	label          string
 	conflictStatus int
 	verbose        bool
+	allowSetuid    bool
 }
 
 func newLock() *cobra.Command {
@@ -72,6 +73,7 @@ func newLock() *cobra.Command {
 	flags.IntVar(&l.limit, "limit", 1, "the number of holders at a time")
 	flags.StringVar(&l.label, "label", "", "a text that 'troupe locks' shows; default: the command's name")
 	flags.BoolVarP(&l.verbose, "verbose", "v", false, "report on standard error when the lock is waited for and acquired")
+	flags.BoolVar(&l.allowSetuid, "allow-setuid", false, "run a setuid command such as sudo, although it cannot be stopped if the lock is lost")
 	l.bind(cmd)
 	return cmd
 }
@@ -89,7 +91,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 	if err := l.prepare(cmd, args); err != nil {
 		return err
 	}
-	if err := refuseUnstoppable(l.command.Args); err != nil {
+	if err := refuseUnstoppable(l.command); err != nil && !l.allowSetuid {
 		l.stopWatchingSignals()
 		return l.failure(err)
 	}

@@ -26,7 +26,10 @@ queue. Other libraries record no grant, host or process; LABEL shows their data.
 
 With --json the output is one object. Its list "contenders" has the fields lock,
 znode, state (holding or waiting), limit, token, session, host, pid, label, and since
-in milliseconds since 1970. The limit is 0 for a semaphore of Curator or kazoo.`
+in milliseconds since 1970. The limit is 0 for a semaphore of Curator or kazoo.
+
+If an ACL hides a part of the tree, the command shows the rest, and exits with status 1.
+With --json, "unreadable" counts those parts.`
 
 // contenderRow is a contender in the output of locks.
 type contenderRow struct {
@@ -57,20 +60,30 @@ func newLocks() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			rows, err := listContenders(cmd, &flags, root)
-			switch {
-			case err != nil:
+			rows, unreadable, err := listContenders(cmd, &flags, root)
+			if err != nil {
 				return flags.explainRefusal(err)
+			}
+			var incomplete error
+			if unreadable > 0 {
+				incomplete = flags.explainRefusal(fmt.Errorf("%d unreadable subtree(s) may have further locks: %w", unreadable, wire.NoAuth))
+			}
+			switch {
 			case asJSON:
-				return output.PrintJSON(cmd.OutOrStdout(), struct {
+				err = output.PrintJSON(cmd.OutOrStdout(), struct {
 					output.Result
 					Contenders []contenderRow `json:"contenders"`
-				}{output.ResultOf(nil), rows})
-			case len(rows) == 0:
+					Unreadable int            `json:"unreadable"`
+				}{output.ResultOf(incomplete), rows, unreadable})
+				if incomplete != nil {
+					incomplete = output.ErrFailed // the object has the reason
+				}
+			case len(rows) > 0:
+				err = printContenders(cmd.OutOrStdout(), rows)
+			case incomplete == nil:
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Nobody holds a lock at or below %s.\n", output.EscapeForTerminal(root))
-				return err
 			}
-			return printContenders(cmd.OutOrStdout(), rows)
+			return cmp.Or(err, incomplete)
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
@@ -78,14 +91,14 @@ func newLocks() *cobra.Command {
 	return cmd
 }
 
-// listContenders returns the contenders of all locks at or below root.
-func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]contenderRow, error) {
+// listContenders returns the contenders of all locks at or below root, and the number of subtrees that it may not read.
+func listContenders(cmd *cobra.Command, flags *connectFlags, root string) (rows []contenderRow, unreadable int, err error) {
 	if err := flags.resolve(cmd); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	client, err := flags.connect(cmd.Context(), cmd)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer closeSession(client, closeTimeout) // the session holds nothing, and may as well expire
 	ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(flags.sessionTimeout))
@@ -95,7 +108,7 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 		err = conn.Sync(ctx, root) // a follower may not have seen the last grant yet
 	}
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	// The client drops a connection that has stopped answering, so the walk needs no deadline.
 	read := func(batch []*treewalk.Entry[*foundLock]) error { return readLocks(cmd.Context(), conn, batch) }
@@ -111,12 +124,13 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 		err := e.Value.err
 		if errors.Is(err, wire.NoAuth) && e.Path != root {
 			notef(cmd, "skipping %s: its ACL forbids reading it", e.Path)
+			unreadable++
 		} else if !errors.Is(err, wire.NoNode) {
 			return err
 		}
 		return nil
 	})
-	return rows, err
+	return rows, unreadable, err
 }
 
 func printContenders(out io.Writer, rows []contenderRow) error {

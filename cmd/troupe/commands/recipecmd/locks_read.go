@@ -174,5 +174,8 @@ func (r *lockReader) readLock(znode string, found *foundLock) error {
 		}
 		found.rows = append(found.rows, row)
 	}
+	if lock.IsPartial {
+		return fmt.Errorf("read the semaphore %s: %w", znode, wire.NoAuth)
+	}
 	return nil
 }

@@ -13,13 +13,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/wire"
 	"troupe/wire/recipe"
 )
 
 // These are the reasons to leave the file as it is until the znodes change.
 var (
-	errNoZnode         = errors.New("the znode does not exist")
-	errTooFewInstances = errors.New("too few instances")
+	errNoZnode             = errors.New("the znode does not exist")
+	errTooFewInstances     = errors.New("too few instances")
+	errUnreadableInstances = fmt.Errorf("the list would lack unreadable instances (%w)", wire.NoAuth)
 )
 
 // fileUpdate is the content that the file should have, or why it is unknown.
@@ -84,6 +86,8 @@ func (m *mirrorCommand) listUpdate(cmd *cobra.Command, service recipe.Service) f
 	case !m.pathSeen:
 		return fileUpdate{warning: fmt.Sprintf("%s does not exist, so the list in %s is empty", m.path, m.file.path),
 			errIfFilled: m.keepFile(errNoZnode).err}
+	case len(service.Unreadable) > 0 && (m.once || len(lines) == 0):
+		return m.keepFile(errUnreadableInstances)
 	case tooFew && len(lines) == 0:
 		return m.keepFile(fmt.Errorf("%w (the list is empty, and --min-instances is %d)", errTooFewInstances, m.minInstances))
 	case tooFew:

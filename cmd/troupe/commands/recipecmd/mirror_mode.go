@@ -1,60 +1,48 @@
 package recipecmd
 
 import (
-	"context"
-	"crypto/tls"
 	"errors"
-	"path"
-	"time"
-
-	"troupe/cmd/troupe/cmdutil/acltext"
-	"troupe/wire"
-	"troupe/wire/client"
-	"troupe/wire/treewalk"
+	"fmt"
+	"io/fs"
+	"strconv"
 )
 
-// isPublic reports whether every user of this machine could read the mirrored znodes. It tries that without credentials,
-// because an open ACL proves nothing where the servers require authentication. Any failure means no.
-func (m *mirrorCommand) isPublic(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	anonymous := m.target
-	anonymous.Login, anonymous.Auth, anonymous.FallbackDelay = nil, nil, client.RecommendedFallbackDelay
-	if m.target.TLS != nil {
-		anonymous.TLS = func(host string) *tls.Config {
-			config := m.target.TLS(host).Clone()
-			config.Certificates, config.GetClientCertificate = nil, nil
-			return config
-		}
+// fileMode is the value of --mode. It is 0 without that flag.
+type fileMode fs.FileMode
+
+func (m *fileMode) Type() string { return "mode" }
+
+func (m *fileMode) String() string {
+	if *m == 0 {
+		return "" // --help does not print this as a default
 	}
-	conn, err := client.Dial(ctx, anonymous)
+	return fmt.Sprintf("%#o", uint32(*m))
+}
+
+func (m *fileMode) Set(text string) error {
+	const ownerMayRead = 0o400 // the mirror compares the file with the znode
+	bits, err := strconv.ParseUint(text, 8, 9)
+	if err != nil || bits&ownerMayRead == 0 {
+		return errors.New("want octal permissions that let the owner read, as in 0644")
+	}
+	*m = fileMode(bits)
+	return nil
+}
+
+// hasCredentials reports whether the command has a password, a Kerberos login or a client certificate.
+func (f *connectFlags) hasCredentials() bool {
+	hasCertificate := f.target.TLS != nil && len(f.target.TLS("").Certificates) > 0
+	return f.target.Login != nil || len(f.target.Auth) > 0 || hasCertificate
+}
+
+// enforceMode gives the existing file the permissions of --mode. A replacement then keeps them.
+func (f *mirroredFile) enforceMode() error {
+	info, err := f.latest.Stat()
+	if err == nil && info.Mode().Perm() != f.mode {
+		err = f.latest.Chmod(f.mode)
+	}
 	if err != nil {
-		return false
+		return fmt.Errorf("cannot apply --mode: %w", err)
 	}
-	defer conn.Close(ctx) // the session holds nothing, and may as well expire
-	if conn.Sync(ctx, m.path) != nil {
-		return false
-	}
-	// The list of a missing path is empty, and later instances inherit the ACL of its nearest ancestor.
-	znode := m.path
-	names, _, err := conn.Children(ctx, znode, false)
-	for errors.Is(err, wire.NoNode) && m.instances && znode != "/" {
-		znode = path.Dir(znode)
-		_, _, err = conn.GetACL(ctx, znode)
-	}
-	batch := []*treewalk.Entry[struct{}]{{Path: znode}}
-	if m.instances {
-		for _, name := range names {
-			batch = append(batch, batch[0].AddChild(name))
-		}
-	}
-	public := err == nil
-	err = treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[struct{}]) []wire.Request { return []wire.Request{&wire.GetACL{Path: e.Path}} },
-		func(e *treewalk.Entry[struct{}], reply client.Reply) {
-			body, err := reply.Body()
-			acl, ok := body.(*wire.ACLReply)
-			hasLeft := errors.Is(err, wire.NoNode) && e != batch[0]
-			public = public && (hasLeft || ok && acltext.PermsOfAnybody(acl.ACL)&wire.PermRead != 0)
-		})
-	return public && err == nil
+	return nil
 }
