@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"errors"
 	"net"
 	"strings"
@@ -204,6 +205,41 @@ func TestNetwork_FallsBackFromUnusableLocalAddress(t *testing.T) {
 		f := newTestNetwork()
 		o := setup{change: func(o *NetworkOptions) { o.Dial, o.LocalAddress = nil, address }}
 		awaitLinkUp(t, f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o))
+	}
+}
+
+// abandoning closes its connection after the first write, as a dialer does whose request is cancelled.
+type abandoning struct{ net.Conn }
+
+func (c abandoning) Write(b []byte) (int, error) {
+	defer c.Close()
+	return c.Conn.Write(b)
+}
+
+func TestAdmit_DoesNotLogAbandonedHandshakes(t *testing.T) {
+	t.Parallel()
+	security := secret(t, aSecret)
+	f := newTestNetwork()
+	a := f.listen(t, 1, []wire.ServerID{2}, setup{security: security})
+	f.setAddress(2, deadport.Closed(t))
+	a.publish()
+	open := func() int { return int(a.net.port.Stats().FromUnknownHosts + a.net.port.Stats().FromMembers) }
+	const handshakes = 20
+	for i := range handshakes {
+		c := raw(t, a)
+		wait.Until(t, "the connection is counted", func() bool { return open() == 1 })
+		if err := c.(*net.TCPConn).SetLinger(i%2 - 1); err != nil { // every other one ends with a reset
+			t.Fatal(err)
+		}
+		target := quorumport.Target{Address: a.net.Addr().String(), Connect: func(context.Context) (net.Conn, error) { return abandoning{c}, nil }}
+		if _, err := (quorumport.Dialer{Security: security}).Dial(t.Context(), target); err == nil {
+			t.Fatal("the handshake has succeeded")
+		}
+		wait.Until(t, "its end is noticed", func() bool { return open() == 0 })
+	}
+	// A stall of the test makes one handshake look like a timeout.
+	if n := a.net.port.Stats().Rejected; n > 2 {
+		t.Errorf("%d of %d abandoned handshakes are counted as refused: %s", n, handshakes, a.log)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"syscall"
 	"time"
@@ -56,7 +55,7 @@ func (p *Port) acceptAll(l net.Listener) {
 // accept admits and authenticates a connection, and passes it on.
 func (p *Port) accept(raw net.Conn) {
 	tuneRetransmission(raw)
-	c := &Inbound{Socket: Socket{Conn: raw}, port: p}
+	c := &Inbound{Socket: Socket{Conn: raw}, port: p, acceptedAt: time.Now()}
 	c.ctx, c.cancel = context.WithCancel(p.done)
 	err := p.admit(c)
 	var isRequest bool
@@ -115,11 +114,13 @@ func (p *Port) authenticate(c *Inbound) (isRequest bool, err error) {
 	return state.NegotiatedProtocol == requestProtocol, handshake.finish(&c.Socket, state)
 }
 
-// closedSilently reports whether the peer closed the connection without sending anything. This is normal: a peer that dials
-// several times in parallel keeps only the first connection (see dialHedged).
-func (c *Inbound) closedSilently(err error) bool {
-	closedByPeer := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
-	return closedByPeer && c.read.Load() == 0
+// isAbandoned reports whether the peer has closed the connection because it no longer needs it: it keeps only the first of its
+// parallel dials (see dialHedged), has cancelled a request, or has stopped. One that has waited in vain closes it later.
+func (c *Inbound) isAbandoned(err error) bool {
+	if !IsClosedByPeer(err) && !errors.Is(err, syscall.EPIPE) {
+		return false
+	}
+	return c.read.Load() == 0 || time.Since(c.acceptedAt) < refusalTime
 }
 
 // peek reads the first byte, which distinguishes a link, TLS and a request.

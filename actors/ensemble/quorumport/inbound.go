@@ -20,6 +20,7 @@ type Inbound struct {
 	FromUnknownHost bool
 
 	port        *Port
+	acceptedAt  time.Time
 	ctx         context.Context
 	cancel      context.CancelFunc
 	quota       int
@@ -127,9 +128,9 @@ func (c *Inbound) Drop() {
 // Close implements net.Conn.
 func (c *Inbound) Close() error { c.Drop(); return nil }
 
-// Reject drops the connection, and logs why, unless the error only says that this server has closed it.
+// Reject drops the connection, and logs why, unless the error only says that either side no longer needs it.
 func (c *Inbound) Reject(why error) {
-	if c.port.done.Err() != nil || errors.Is(why, net.ErrClosed) || c.closedSilently(why) {
+	if c.port.done.Err() != nil || errors.Is(why, net.ErrClosed) || c.isAbandoned(why) {
 		c.Drop()
 		return
 	}
