@@ -346,7 +346,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 		has = connection.ServeNothing
 	}
 	if has != connection.ServeAll && origin.ClientShowsData(q.LastZxidSeen) {
-		s.o.Metrics.State.ClientHasSeenData.Store(true)
+		s.o.Metrics.State.ClientWithData.CompareAndSwap(nil, &origin.Client{Address: s.o.Stats.Remote.String(), LastZxidSeen: q.LastZxidSeen, At: time.Now()})
 	}
 	return s.conn.Connect(q, has, time.Now(), do)
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
@@ -23,6 +24,7 @@ type Server struct {
 	WasRecoveredBefore bool          // see node.Machine.WasRecoveredBefore
 	ServingMember      wire.ServerID // see node.Machine.ServingMember
 	Divergence         string        // how its log has diverged from the ensemble's; "" if it has not
+	ClientWithData     origin.Client // the client for whose data empty servers wait
 	// Lineage returns the last known lineage of a member, this one included.
 	Lineage func(wire.ServerID) peermsg.SplitBrainInfo
 	// Peer describes a member to which this server has no link.
@@ -115,7 +117,8 @@ func (s Server) firstElectionWaits(w origin.Wait) health.Reason {
 		}
 		return s.conflictOr(reason.VoterWithDataSilent.New(quorum.NameServers(w.Servers)), w.Servers)
 	case origin.ClientSawData:
-		return s.conflictOr(reason.ClientSawData.New(ids), w.Servers)
+		client := s.ClientWithData
+		return s.conflictOr(reason.ClientSawData.New(client.Address, client.LastZxidSeen, client.At.UTC().Format(time.RFC3339), ids), w.Servers)
 	case origin.OnlyObserver:
 		return reason.OnlyObserverHasData.New(w.Servers[0])
 	case origin.NewestCannotLead:

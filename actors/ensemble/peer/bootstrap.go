@@ -111,9 +111,19 @@ func (p *Peer) onWaiting(c actor.Context, m *elector.Waiting) {
 	p.gatherEvidence(c)
 }
 
+// clientWithData returns the zero value unless such a client has come.
+func (p *Peer) clientWithData() origin.Client {
+	if p.o.ClientWithData != nil {
+		if client := p.o.ClientWithData(); client != nil {
+			return *client
+		}
+	}
+	return origin.Client{}
+}
+
 // gatherEvidence tells the elector what lengthens or ends its wait for the silent voters.
 func (p *Peer) gatherEvidence(c actor.Context) {
-	if p.node.MayBootstrap() && p.o.ClientHasSeenData != nil && p.o.ClientHasSeenData() {
+	if p.node.MayBootstrap() && p.clientWithData() != (origin.Client{}) {
 		c.Send(p.elector, &elector.ClientSawData{})
 	}
 	if p.position.Origin().Kind != origin.Imported {

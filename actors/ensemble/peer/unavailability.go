@@ -96,7 +96,7 @@ func (p *Peer) explainer() explain.Server {
 	return explain.Server{
 		ID: p.o.Self, HasHadLeader: p.position.LastZxid != 0 || p.servers().HasStoredRules(), Divergence: p.divergence,
 		WasRecoveredBefore: p.node.WasRecoveredBefore(p.localState()), ServingMember: p.node.ServingMember(),
-		Lineage: lineage, Peer: p.describeUnlinked,
+		Lineage: lineage, Peer: p.describeUnlinked, ClientWithData: p.clientWithData(),
 	}
 }
 

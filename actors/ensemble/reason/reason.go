@@ -407,7 +407,8 @@ var reasonTexts = [numKinds]reasonText{
 	PeerHasOtherVoters: {"join_only", "this server is empty, and does not bootstrap an ensemble, because a peer has had a leader under other voters",
 		"start the servers that have the data. " + CheckNetworkFirst + recoverWithoutLost + ifAllAreEmpty},
 	ClientSawData: {"peer_has_data",
-		"the reachable voters are empty, but a client has seen data, so they wait without a time limit for the unreachable servers (%v)",
+		"the reachable voters are empty, but a client has seen data (%v presented zxid %v at %v), " +
+			"so they wait without a time limit for the unreachable servers (%v)",
 		"start them, or restart the empty servers with their volumes. " + CheckNetworkFirst +
 			"If they are permanently lost, restore a backup or, to start with an empty tree, set trustEmptyServers=true on the reachable " +
 			"servers for one start, and restart the clients"},

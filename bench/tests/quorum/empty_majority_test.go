@@ -36,6 +36,7 @@ func TestBootstrap_EmptyMajorityThatMeetsAClientWaitsForTheThirdServer(t *testin
 	wantRefused()
 	e.startWithoutWaiting(1)
 	e.awaitCommand(0, "set trustEmptyServers=true", "status")
+	e.awaitCommand(0, " presented zxid 0x100000064 at 20", "status")
 	e.never("the empty servers serve", beyond, func() bool { return e.serves(0) || e.serves(1) })
 
 	e.kill(0, 1)

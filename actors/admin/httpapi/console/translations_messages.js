@@ -82,7 +82,7 @@ export const koreanMessages = {
   other_import_than_ensemble: '클러스터 ID 불일치: 두 서버의 데이터가 다르며({0}, {1}), 앙상블은 가져온 데이터 없이 동작하고 있습니다. 아무것도 삭제되지 않았습니다. {2}을(를) 중지하고, dataDir와 dataLogDir의 troupe 및 version-2 디렉터리를 안전한 곳으로 옮긴 뒤 다시 시작하세요. 그러면 앙상블의 데이터를 복사합니다',
   peer_has_other_voters: '이 서버는 비어 있고, 다른 서버가 다른 투표 서버 구성에서 리더를 따른 적이 있으므로 앙상블을 부트스트랩하지 않습니다. 데이터가 있는 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 모든 zoo.cfg에서 그 줄을 삭제한 다음, 서버를 중지하고, 빈 서버를 포함한 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요. 데이터가 있는 서버가 없으면 troupe help recovery의 A majority has lost its data를 보세요',
   earlier_migration: '{0}번 서버에는 이전 마이그레이션의 트리가 있습니다. 그 뒤에 ZooKeeper가 실행되었고, {1}번 서버에 더 최신 데이터가 있습니다. 아무것도 삭제되지 않았습니다. ZooKeeper의 트리로 계속하려면 {2}번 서버의 Troupe를 중지하고, 그곳에서 --accept-data-loss로 오프라인 마이그레이션 절차를 반복한 뒤 시작하세요. recover는 사용하지 마세요. troupe help migration의 Migrate again을 보세요',
-  client_saw_data: '연결되는 투표 서버는 비어 있지만 데이터를 본 클라이언트가 있어, 연결되지 않는 서버({0})를 시간 제한 없이 기다립니다. 그 서버를 시작하거나, 빈 서버를 원래 볼륨으로 다시 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 백업을 복원하세요. 빈 트리로 시작하려면 연결되는 서버를 한 번만 trustEmptyServers=true로 시작하고 클라이언트를 다시 시작하세요',
+  client_saw_data: '연결되는 투표 서버는 비어 있지만 데이터를 본 클라이언트(주소 {0}, zxid {1}, 시각 {2})가 있어, 연결되지 않는 서버({3})를 시간 제한 없이 기다립니다. 그 서버를 시작하거나, 빈 서버를 원래 볼륨으로 다시 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 그 서버를 되찾을 수 없다면 백업을 복원하세요. 빈 트리로 시작하려면 연결되는 서버를 한 번만 trustEmptyServers=true로 시작하고 클라이언트를 다시 시작하세요',
 
   // Their details, and the problems of a health report.
   no_quorum_cause: '연결되는 투표 서버가 부족합니다',
