@@ -46,7 +46,8 @@ type Conn struct {
 }
 
 // Dial connects to the first of opts.Servers that answers, and creates or resumes a session. It returns
-// ErrSessionExpired if the session to resume has expired, and ErrLogin if authentication fails.
+// ErrSessionExpired if the session to resume has expired, and ErrLogin if authentication fails. A session is worth trying
+// the other servers after that, because one may have outdated credentials. Before you resume it again, see CheckLogin.
 func Dial(ctx context.Context, opts Options) (*Conn, error) {
 	opts, err := opts.withDefaults()
 	if err != nil {
@@ -63,7 +64,8 @@ func Dial(ctx context.Context, opts Options) (*Conn, error) {
 			return c, nil
 		}
 		failures = append(failures, fmt.Errorf("connect to %s: %w", server, err))
-		if errors.Is(err, ErrSessionExpired) || errors.Is(err, ErrLogin) || ctx.Err() != nil {
+		newSessionRefused := opts.Session == 0 && errors.Is(err, ErrLogin)
+		if errors.Is(err, ErrSessionExpired) || newSessionRefused || ctx.Err() != nil {
 			break
 		}
 	}
@@ -114,14 +116,7 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 			return nil, err
 		}
 	}
-	hello, err := handshake(socket, opts)
-	var saslUser string
-	if err == nil && opts.Login != nil {
-		saslUser, err = authenticate(socket, server, opts.Login)
-	}
-	if err == nil {
-		err = addAuth(socket, opts.Auth)
-	}
+	hello, saslUser, err := openSession(socket, server, opts)
 	if err == nil && !stop() {
 		err = ctx.Err()
 	}
@@ -158,6 +153,24 @@ func startTLS(ctx context.Context, socket net.Conn, server string, settings func
 		return nil, fmt.Errorf("TLS: %w", err)
 	}
 	return c, nil
+}
+
+// openSession creates or resumes the session, and authenticates. It also returns the user of a SASL password.
+func openSession(socket net.Conn, server string, opts Options) (hello *wire.ConnectResponse, saslUser string, err error) {
+	var login Login
+	if opts.Login != nil { // before the handshake, so that a client without a Kerberos ticket does not renew its session
+		if login, err = opts.Login(server); err != nil {
+			return nil, "", fmt.Errorf("log in: %w", err)
+		}
+	}
+	hello, err = handshake(socket, opts)
+	if err == nil && login != nil {
+		saslUser, err = authenticate(socket, login)
+	}
+	if err == nil {
+		err = addAuth(socket, opts.Auth)
+	}
+	return hello, saslUser, err
 }
 
 // handshake sends the connect request and reads its answer.

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"errors"
+	"io"
+	"syscall"
 )
 
 // These are the errors of calls and connections, besides the wire.ErrorCode of a reply.
@@ -24,6 +26,10 @@ var (
 	// ErrClosed is the reason when the client itself has closed the connection.
 	ErrClosed = errors.New("connection closed by the application")
 )
+
+func isClosedByServer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+}
 
 // OutcomeUnknown reports whether a call that failed with err may have been applied nevertheless, because the connection
 // was lost or the caller stopped waiting.

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"io"
 	"time"
 )
 
@@ -35,7 +34,7 @@ func (s *Session) seekReadWrite(ctx context.Context, conn *Conn) {
 			return
 		}
 		for i, server := range s.opts.Servers { // Options.Servers is immutable, so no lock is needed
-			if server == conn.server || !takesWrites(ctx, server, conn.opts) {
+			if server == conn.server || askWord(ctx, server, conn.opts, "isro", 2) != "rw" {
 				continue
 			}
 			s.mu.Lock()
@@ -45,30 +44,4 @@ func (s *Session) seekReadWrite(ctx context.Context, conn *Conn) {
 			return
 		}
 	}
-}
-
-// takesWrites asks a server by the four-letter word isro whether it accepts writes. If there is no answer, it
-// returns false.
-func takesWrites(ctx context.Context, server string, opts Options) bool {
-	ctx, cancel := context.WithTimeout(ctx, opts.ConnectTimeout)
-	defer cancel()
-	socket, err := opts.Dial(ctx, server)
-	if err != nil {
-		return false
-	}
-	raw := socket
-	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	if opts.TLS != nil {
-		socket, err = startTLS(ctx, socket, server, opts.TLS)
-		if err != nil {
-			return false
-		}
-	}
-	defer socket.Close()
-	if _, err := io.WriteString(socket, "isro"); err != nil {
-		return false
-	}
-	answer := make([]byte, 2)
-	_, err = io.ReadFull(socket, answer)
-	return err == nil && string(answer) == "rw"
 }

@@ -34,18 +34,14 @@ type saslRejection struct {
 func (r *saslRejection) Error() string { return ErrLogin.Error() + ": " + r.reason }
 func (r *saslRejection) Unwrap() error { return r.cause }
 
-// ErrLogin reports that authentication has failed. A retry would fail, too.
+// ErrLogin reports that authentication has failed. A retry would fail too, until the credentials change on either side.
 var ErrLogin = errors.New("login failed")
 
 // maxSASLReply is the maximum size of a reply in a SASL exchange, in bytes.
 const maxSASLReply = 1 << 16
 
 // authenticate runs the SASL exchange on a new connection, before any other request. It returns the user of a password.
-func authenticate(socket net.Conn, server string, begin func(string) (Login, error)) (user string, err error) {
-	by, err := begin(server)
-	if err != nil {
-		return "", fmt.Errorf("log in: %w", err)
-	}
+func authenticate(socket net.Conn, by Login) (user string, err error) {
 	if password, ok := by.(*digestmd5.Client); ok {
 		user = password.User()
 	}

@@ -39,6 +39,9 @@ const (
 // authenticates again and re-arms the watches that were set through it. If it is connected to a read-only
 // server, it looks for one that accepts writes, and moves there with a new session. Calls wait for a connection.
 // No call is sent twice: if the connection ends before the reply, the call returns ErrConnectionLost.
+//
+// If authentication fails on a reconnect, the Session keeps trying without renewing the session. Its state becomes AuthFailed
+// after one session timeout, if a majority of the servers has refused it. On the first connection, such a failure is final at once.
 type Session struct {
 	API
 	onState func(State)
@@ -196,13 +199,16 @@ func (s *Session) maintain(ctx context.Context) {
 		shortest, longest = fixed, fixed
 	}
 	pause := shortest
+	var timeout time.Duration // as granted; 0 before the first connection
+	var refused refusals
+	servers := len(slices.Compact(slices.Sorted(slices.Values(s.opts.Servers))))
 	for ctx.Err() == nil {
-		conn, err := s.connect(ctx)
+		conn, err := s.connect(ctx, &refused)
 		switch {
 		case errors.Is(err, ErrSessionExpired):
 			s.setState(Expired, nil)
 			return
-		case errors.Is(err, ErrLogin):
+		case errors.Is(err, ErrLogin) && (timeout == 0 || refused.areFinal(timeout, servers)):
 			s.setState(AuthFailed, nil)
 			return
 		case err != nil:
@@ -213,12 +219,17 @@ func (s *Session) maintain(ctx context.Context) {
 			pause = min(2*pause, longest)
 		default:
 			pause = shortest
+			timeout = conn.SessionTimeout()
+			refused = refusals{}
 			s.serve(conn)
 			if conn.ReadOnly() {
 				go s.seekReadWrite(ctx, conn)
 			}
 			select {
 			case <-conn.Done():
+				if errors.Is(conn.Err(), ErrLogin) {
+					refused.add(conn.server)
+				}
 				s.setState(Connecting, nil)
 			case <-ctx.Done():
 			}
@@ -228,7 +239,7 @@ func (s *Session) maintain(ctx context.Context) {
 }
 
 // connect tries the next server, or all of them if their attempts may overlap.
-func (s *Session) connect(ctx context.Context) (*Conn, error) {
+func (s *Session) connect(ctx context.Context, refused *refusals) (conn *Conn, err error) {
 	s.mu.Lock()
 	opts := s.opts
 	opts.Servers = slices.Concat(opts.Servers[s.next:], opts.Servers[:s.next])
@@ -244,7 +255,17 @@ func (s *Session) connect(ctx context.Context) (*Conn, error) {
 		s.mu.Unlock()
 		user(e)
 	}
-	conn, err := Dial(ctx, opts)
+	if len(refused.servers) > 0 {
+		check := s.optionsWithAuths()
+		check.Servers = opts.Servers
+		err = CheckLogin(ctx, check)
+	}
+	if err == nil {
+		conn, err = Dial(ctx, opts)
+	}
+	if errors.Is(err, ErrLogin) {
+		refused.add(opts.Servers[0])
+	}
 	s.mu.Lock()
 	s.lastDialErr = err
 	if err == nil && opts.overlapsAttempts() {
@@ -252,6 +273,17 @@ func (s *Session) connect(ctx context.Context) (*Conn, error) {
 	}
 	s.mu.Unlock()
 	return conn, err
+}
+
+// optionsWithAuths returns the options for a temporary session that has the identities of AddAuth too.
+func (s *Session) optionsWithAuths() Options {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	opts := s.opts
+	for _, auth := range s.auths {
+		opts.Auth = append(slices.Clip(opts.Auth), *auth)
+	}
+	return opts
 }
 
 // serve authenticates and re-arms the watches on a new connection, and makes it the current one.
@@ -270,7 +302,10 @@ func (s *Session) serve(conn *Conn) {
 		// If this request to restore the session's state fails, the callback closes the connection. Ignore a send
 		// error: the connection is then closed already, and the session reconnects.
 		_ = conn.Go(req, func(r Reply) {
-			if err := r.Err(); err != nil {
+			switch err := r.Err(); {
+			case errors.Is(err, wire.AuthFailed):
+				conn.fail(fmt.Errorf("%w: %w", ErrLogin, err))
+			case err != nil:
 				conn.fail(err)
 			}
 		})

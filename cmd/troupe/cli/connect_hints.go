@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire/client"
 )
@@ -11,8 +13,24 @@ func (s *shell) silentPort(err error) string {
 	return hint
 }
 
+// olderDataHint returns a hint if the servers refuse the shell's session because they have lost writes, and otherwise "".
+func (s *shell) olderDataHint() string {
+	if s.session == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
+	defer cancel()
+	if err := s.session.CheckOlderData(ctx); err != nil {
+		return "; " + err.Error() + "; connect again to use their data"
+	}
+	return ""
+}
+
 // diagnoseServers returns the hint of silentPort, and whether a server runs but serves no clients.
 func (s *shell) diagnoseServers(err error) (hint string, unavailable bool) {
+	if hint := s.olderDataHint(); hint != "" {
+		return hint, false
+	}
 	servers, _, parsed := client.ParseServers(bracketIPv6(s.server, s.asZkCli))
 	if parsed != nil {
 		return "", false

@@ -125,7 +125,7 @@ func (w *watchStream) awaitEnd(c *invocation, stopped <-chan struct{}, timeout t
 		case <-stopped:
 			return nil
 		case <-lost:
-			return &commandError{fmt.Sprintf("No connection for the session timeout of %v, so the watch is lost", timeout), output.Unreachable}
+			return &commandError{fmt.Sprintf("No connection for the session timeout of %v, so the watch is lost%s", timeout, c.shell.olderDataHint()), output.Unreachable}
 		}
 	}
 }

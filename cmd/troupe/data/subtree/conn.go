@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -88,12 +89,24 @@ func (c *Conn) reconnect(ctx context.Context) error {
 		if err == nil || errors.Is(err, client.ErrLogin) || errors.Is(err, wire.AuthFailed) || time.Now().After(deadline) {
 			return err
 		}
+		if err := c.checkOlderData(ctx); err != nil {
+			return err
+		}
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
+}
+
+func (c *Conn) checkOlderData(ctx context.Context) error {
+	opts := c.opts
+	for _, one := range c.auth {
+		scheme, credential, _ := strings.Cut(one, ":")
+		opts.Auth = append(slices.Clip(opts.Auth), wire.Auth{Scheme: scheme, Auth: []byte(credential)})
+	}
+	return client.CheckOlderData(ctx, opts)
 }
 
 // detectServerKind detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that Keeper
