@@ -27,7 +27,9 @@ var (
 	ErrClosed = errors.New("connection closed by the application")
 )
 
-func isClosedByServer(err error) bool {
+// ClosedByServer reports whether the server has closed the connection without an answer. That is how it refuses a client for
+// most reasons.
+func ClosedByServer(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 }
 

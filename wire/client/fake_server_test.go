@@ -24,6 +24,8 @@ type fakeServer struct {
 	hello func(wire.ConnectRequest, *wire.ConnectResponse) bool
 	// isro returns the answer to the four-letter word isro.
 	isro func() string
+	// srvr is the answer to that word.
+	srvr string
 
 	mu     sync.Mutex
 	conns  []*fakeConn
@@ -119,8 +121,12 @@ func readFrame(r io.Reader) ([]byte, error) {
 
 func (s *fakeServer) serve(c *fakeConn) {
 	defer c.Close()
-	if word, _ := c.in.Peek(4); string(word) == "isro" {
+	switch word, _ := c.in.Peek(4); string(word) {
+	case "isro":
 		_, _ = io.WriteString(c, s.isro()) // the client may be gone
+		return
+	case "srvr":
+		_, _ = io.WriteString(c, s.srvr)
 		return
 	}
 	frame, err := readFrame(c.in)

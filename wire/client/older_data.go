@@ -76,21 +76,27 @@ func askServing(ctx context.Context, opts Options) []servingServer {
 
 // stillRefuses rules out that a standalone server has answered srvr while it was catching up with its own log.
 func stillRefuses(ctx context.Context, opts Options) bool {
-	return isClosedByServer(inTemporarySession(ctx, opts, func(context.Context, *Conn) error { return nil }))
+	return ClosedByServer(inTemporarySession(ctx, opts, func(context.Context, *Conn) error { return nil }))
 }
 
 // commitsAtSeenZxid writes through a quorum. An ensemble that has all writes gives that a later zxid than any client has seen.
 func commitsAtSeenZxid(ctx context.Context, opts Options) bool {
 	seen := opts.LastZxidSeen
 	opts.LastZxidSeen = 0
-	var committed wire.Zxid
+	proven := false
 	err := inTemporarySession(ctx, opts, func(ctx context.Context, c *Conn) error {
-		results, err := c.Absolute().Multi(ctx, &wire.Check{Path: "/", Version: AnyVersion})
-		committed = c.LastZxid()
-		if len(results) > 0 && errors.Is(err, wire.NoAuth) { // a multi that fails is a transaction too
+		if err := c.Absolute().Sync(ctx, "/"); err != nil {
+			return err
+		}
+		_, err := c.Absolute().Multi(ctx, &wire.Check{Path: "/", Version: AnyVersion})
+		// After an ACL's refusal, the multi is a transaction too. Troupe's grants refuse it without one, but there the
+		// sync has involved a quorum.
+		if errors.Is(err, wire.NoAuth) {
+			proven = c.LastZxid() < seen
 			return nil
 		}
+		proven = c.LastZxid() <= seen
 		return err
 	})
-	return err == nil && committed != 0 && committed <= seen
+	return err == nil && proven
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"path"
 	"slices"
@@ -13,60 +12,57 @@ import (
 	"troupe/wire"
 )
 
-// awaitTurn returns when the contender is far enough ahead in the queue to hold the lock.
-func (a *acquisition) awaitTurn(ctx context.Context, conn *connection) error {
+// awaitTurn returns when the contender is far enough ahead in the queue to hold the lock, with those that may be ahead of it.
+func (a *acquisition) awaitTurn(ctx context.Context, conn *connection) (queueView, error) {
 	if sequence, _, ok := ParseLockName(a.name); !ok || sequence >= math.MaxInt32 {
-		return fmt.Errorf("the sequence numbers of %s have overflowed; delete that znode while nobody holds the lock", a.dir)
+		return queueView{}, fmt.Errorf("the sequence numbers of %s have overflowed; delete that znode while nobody holds the lock", a.dir)
 	}
-	w := queueWatcher{conn: conn, dir: a.dir, changes: a.client.events.subscribe(a.dir, 1), watched: map[string]bool{}}
+	// A subscription to all children would wake each of a client's waiters at every handover.
+	w := queueWatcher{conn: conn, dir: a.dir, changes: a.client.events.newSubscription(0), watched: map[string]bool{}}
 	defer w.changes.cancel()
 	watchQueue := false // an ACL forbids watching a contender
 	for {
-		children, _, err := conn.Children(ctx, a.dir, watchQueue)
-		if err != nil && !errors.Is(err, wire.NoNode) {
-			return err
-		}
-		queue := parseQueue(children)
-		position := slices.IndexFunc(queue, func(entry queueEntry) bool { return entry.name == a.name })
+		view, position, err := a.listQueue(ctx, conn, watchQueue)
 		switch {
-		case position < 0:
-			return errLeftQueue
-		case position < countHolders(queue):
-			return nil
+		case err != nil || len(view.blockers()) == 0:
+			return view, err
 		case !a.mayWait:
-			return ErrLocked
+			return view, ErrLocked
 		}
 		a.reportWait(position)
 		if watchQueue {
 			if _, err := w.changes.next(ctx, conn); err != nil {
-				return err
+				return view, err
 			}
 			continue
 		}
-		mutexReleased, err := w.awaitDeparture(ctx, blockersOf(queue, position))
-		watchQueue = errors.Is(err, wire.NoAuth)
-		if watchQueue {
-			continue
-		}
-		if err != nil || mutexReleased {
-			return err
+		err = w.awaitBlockers(ctx, &view)
+		switch {
+		case errors.Is(err, wire.NoAuth):
+			watchQueue = true
+			w.changes.add(a.dir)
+		case !errors.Is(err, errViewOutdated):
+			return view, err
 		}
 	}
 }
 
-// blockersOf returns the fewest contenders directly ahead of a waiter that suffice to keep it waiting: one for a mutex, and
-// n for a semaphore with n holders. The waiter's turn cannot come before one of them has left. It thus depends on no
-// action of another waiter, which may be dead.
-func blockersOf(queue []queueEntry, position int) []queueEntry {
-	limit := queue[position].limit
-	for first := position - 1; first > 0; first-- {
-		limit = min(limit, queue[first].limit)
-		if position-first >= limit {
-			return queue[first:position]
-		}
+// listQueue also returns the number of contenders ahead.
+func (a *acquisition) listQueue(ctx context.Context, conn *connection, watch bool) (view queueView, position int, err error) {
+	children, _, err := conn.Children(ctx, a.dir, watch)
+	if err != nil && !errors.Is(err, wire.NoNode) {
+		return view, 0, err
 	}
-	return queue[:position]
+	queue := parseQueue(children)
+	position = slices.IndexFunc(queue, func(entry queueEntry) bool { return entry.name == a.name })
+	if position < 0 {
+		return view, 0, errLeftQueue
+	}
+	return newQueueView(queue, position), position, nil
 }
+
+// errViewOutdated reports that listing the queue is cheaper than reading its contenders one by one.
+var errViewOutdated = errors.New("the queue has to be listed again")
 
 // maxParallelReads is the number of contenders that a waiter reads at a time.
 const maxParallelReads = 64
@@ -76,55 +72,72 @@ type queueWatcher struct {
 	conn    *connection
 	dir     string
 	changes *subscription
-	watched map[string]bool // the paths of the blockers whose watch is set, and has not fired
+	watched map[string]bool // by name, the blockers that have been read; false once the watch has fired
 }
 
-// awaitDeparture waits until one of the blockers has left the queue. It reports whether that was the holder of a mutex
-// directly ahead of the waiter, which then has nobody ahead of it.
-func (w *queueWatcher) awaitDeparture(ctx context.Context, blockers []queueEntry) (mutexReleased bool, err error) {
-	paths := make(map[string]bool, len(blockers))
-	for _, blocker := range blockers {
-		paths[path.Join(w.dir, blocker.name)] = true
-	}
-	maps.DeleteFunc(w.watched, func(znode string, _ bool) bool { return !paths[znode] })
-	behindMutex := len(blockers) == 1 && blockers[0].limit == 1
-	held := false
+// awaitBlockers keeps a view current until it has no blockers.
+func (w *queueWatcher) awaitBlockers(ctx context.Context, view *queueView) error {
 	for {
-		unwatched := slices.DeleteFunc(slices.Collect(maps.Keys(paths)), func(znode string) bool { return w.watched[znode] })
-		for batch := range slices.Chunk(unwatched, maxParallelReads) {
-			states, err := w.watch(ctx, batch)
-			if errors.Is(err, wire.NoNode) {
-				return behindMutex && held, nil
-			}
-			if err != nil {
-				return false, err
-			}
-			held = states[0].Held
+		blockers := view.blockers()
+		switch {
+		case len(blockers) == 0:
+			return nil
+		case slices.ContainsFunc(blockers, queueEntry.isGap):
+			return errViewOutdated
 		}
-		fired, err := w.changes.next(ctx, w.conn)
+		count := len(blockers)
+		unwatched := slices.DeleteFunc(blockers, func(blocker queueEntry) bool { return w.watched[blocker.name] })
+		if len(unwatched) == 0 {
+			if err := w.awaitEvent(ctx); err != nil {
+				return err
+			}
+			continue
+		}
+		missed, err := w.read(ctx, unwatched[:min(len(unwatched), maxParallelReads)], view)
 		if err != nil {
-			return false, err
+			return err
 		}
-		for _, znode := range fired {
-			delete(w.watched, znode)
+		if missed && len(view.ahead) >= 2*count { // many of the others have probably left too
+			return errViewOutdated
 		}
 	}
 }
 
-// watch reads and watches contenders' znodes, all at once.
-func (w *queueWatcher) watch(ctx context.Context, znodes []string) ([]contenderData, error) {
-	states, errs := make([]contenderData, len(znodes)), make([]error, len(znodes))
+func (w *queueWatcher) awaitEvent(ctx context.Context) error {
+	fired, err := w.changes.next(ctx, w.conn)
+	for _, znode := range fired {
+		if name := path.Base(znode); w.watched[name] {
+			w.watched[name] = false
+		}
+	}
+	return err
+}
+
+// read reads and watches contenders, all at once, and updates the view. It reports whether one had left before its first read.
+func (w *queueWatcher) read(ctx context.Context, contenders []queueEntry, view *queueView) (missed bool, err error) {
+	data, errs := make([][]byte, len(contenders)), make([]error, len(contenders))
 	var reads sync.WaitGroup
-	for i, znode := range znodes {
-		reads.Go(func() {
-			var data []byte
-			data, _, errs[i] = w.conn.Get(ctx, znode, true)
-			states[i], _ = decodeContender(data)
-		})
+	for i, contender := range contenders {
+		znode := path.Join(w.dir, contender.name)
+		w.changes.add(znode)
+		reads.Go(func() { data[i], _, errs[i] = w.conn.Get(ctx, znode, true) })
 	}
 	reads.Wait()
-	for i, znode := range znodes {
-		w.watched[znode] = errs[i] == nil
+	for i, contender := range contenders {
+		switch err := errs[i]; {
+		case errors.Is(err, wire.NoNode):
+			_, wasRead := w.watched[contender.name]
+			missed = missed || !wasRead
+			delete(w.watched, contender.name)
+			w.changes.remove(path.Join(w.dir, contender.name))
+			view.remove(contender)
+		case err != nil:
+			return false, err
+		default:
+			w.watched[contender.name] = true
+			state, _ := decodeContender(data[i])
+			view.learn(contender, state)
+		}
 	}
-	return states, errors.Join(errs...)
+	return missed, nil
 }

@@ -5,10 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path"
+	"time"
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/ctxtime"
 )
 
 // znodeState is a znode's value, with what tells it from a later state that has the same value.
@@ -39,48 +42,92 @@ type conditionalWrite struct {
 	checks []*wire.Check
 	decide func(current Value) (wanted Value, err error)
 
+	// expectsMissing saves the read before the next attempt, which takes the znode for missing.
+	expectsMissing bool
+
 	unanswered *sentWrite // nil unless a write may have been applied
+	losses     lossCounter
+	conflicts  int
 }
 
-type sentWrite struct {
-	base   znodeState
-	wanted Value
-}
+var (
+	// errConflict reports that another client has changed the znode since the read.
+	errConflict = errors.New("the znode has changed")
+	// errReadAgain asks for another attempt, although no other client is in the way.
+	errReadAgain = errors.New("the znode has to be read again")
+)
 
-// errConflict reports that the znode or its parent has changed since the read.
-var errConflict = errors.New("the znode has changed")
-
-func (c *Client) write(ctx context.Context, znode string, checks []*wire.Check, decide func(Value) (Value, error)) (result Value, err error) {
-	if err := checkPath(znode); err != nil {
+func (w *conditionalWrite) run(ctx context.Context) (result Value, err error) {
+	if err := checkPath(w.znode); err != nil {
 		return Value{}, err
 	}
-	w := &conditionalWrite{client: c, znode: znode, checks: checks, decide: decide}
 	var refusal error // is kept from retry, because it is the caller's, and may look transient
-	err = c.retry(ctx, func(conn *connection) (err error) {
-		for err = errConflict; errors.Is(err, errConflict); {
+	err = w.client.retry(ctx, func(conn *connection) (err error) {
+		for {
+			began := time.Now()
 			result, refusal, err = w.attempt(ctx, conn)
+			switch {
+			case errors.Is(err, errConflict):
+				w.conflicts++
+				if ctxtime.Sleep(ctx, rand.N(backoffWindow(w.conflicts, time.Since(began)))) != nil {
+					return context.Cause(ctx)
+				}
+			case !errors.Is(err, errReadAgain):
+				return err
+			}
 		}
-		return err
 	})
 	switch {
 	case err == nil && refusal == nil:
 		return result, nil
-	case w.unanswered != nil: // %v, because the cause must not pass for proof that nothing was written
-		return Value{}, errors.Join(fmt.Errorf("%s: %w: %v", znode, ErrOutcomeUnknown, errors.Join(err, refusal)), ctx.Err())
+	case w.unanswered != nil:
+		return Value{}, errors.Join(w.unanswered.unknownOutcome(w.znode, errors.Join(err, refusal)), ctx.Err())
 	case refusal != nil:
 		return Value{}, refusal
 	}
 	return Value{}, err
 }
 
+// backoffWindow returns the longest pause after a conflict. Of the writers whose attempts overlap, only one succeeds. So they
+// spread out until each has about one attempt's time to itself, whatever their number and the distance to the servers.
+func backoffWindow(conflicts int, attempt time.Duration) time.Duration {
+	const minAttempt, maxWindow, maxDoublings = time.Millisecond, 2 * time.Second, 16
+	return min(max(attempt, minAttempt)<<min(conflicts, maxDoublings), max(maxWindow, 2*attempt))
+}
+
 func (w *conditionalWrite) attempt(ctx context.Context, conn *connection) (result Value, refusal, err error) {
+	if w.expectsMissing {
+		w.expectsMissing = false
+		return w.attemptWithoutRead(ctx, conn)
+	}
 	current, err := w.read(ctx, conn)
 	if err != nil {
 		return Value{}, nil, err
 	}
-	if w.unanswered != nil && w.unanswered.wasNotApplied(current) {
+	switch sent := w.unanswered; {
+	case sent == nil:
+	case sent.session != conn.session:
+		if !sent.isSuperseded(current) {
+			return Value{}, errSessionChanged, nil
+		}
+	case sent.wasNotApplied(current):
 		w.unanswered = nil
 	}
+	return w.change(ctx, conn, current)
+}
+
+// attemptWithoutRead leaves every failure to an ordinary attempt. For example, a znode that exists is reported as such even if
+// the client may not create it.
+func (w *conditionalWrite) attemptWithoutRead(ctx context.Context, conn *connection) (result Value, refusal, err error) {
+	result, refusal, err = w.change(ctx, conn, znodeState{})
+	if refusal != nil || err != nil {
+		return Value{}, nil, errReadAgain
+	}
+	return result, nil, nil
+}
+
+// change writes what the caller makes of the znode's state.
+func (w *conditionalWrite) change(ctx context.Context, conn *connection, current znodeState) (result Value, refusal, err error) {
 	wanted, refusal := w.decide(Value{Exists: current.Exists, Data: bytes.Clone(current.Data), Version: current.Version})
 	switch {
 	case refusal != nil:
@@ -93,20 +140,19 @@ func (w *conditionalWrite) attempt(ctx context.Context, conn *connection) (resul
 		}
 		return current.Value, nil, err
 	case w.unanswered != nil:
-		return Value{}, errors.New("its reply was lost, and the znode has changed"), nil
+		return Value{}, errZnodeChanged, nil
 	}
 	result, err = w.send(ctx, conn, current, wanted)
 	return result, nil, err
 }
 
-// maxValueBytes keeps a write below the servers' default limit, at which they close the connection, so that it would be sent
-// again without end.
+// maxValueBytes keeps a write below the servers' default limit, at which they close the connection.
 const maxValueBytes = 1<<20 - 8<<10
 
-// read reads the znode. If it is missing, the parent's pzxid shows whether it has existed between two reads.
+// read reads the znode. If it is missing after a lost create, the parent's pzxid shows whether it has existed meanwhile.
 func (w *conditionalWrite) read(ctx context.Context, conn *connection) (znodeState, error) {
 	state, err := readLatest(ctx, conn, w.znode)
-	if err != nil || state.Exists {
+	if err != nil || state.Exists || w.unanswered == nil {
 		return state, err
 	}
 	parent, err := conn.Exists(ctx, path.Dir(w.znode), false)
@@ -116,19 +162,6 @@ func (w *conditionalWrite) read(ctx context.Context, conn *connection) (znodeSta
 		err = nil
 	}
 	return state, err
-}
-
-// wasNotApplied reports whether a later state proves that. The write cannot be applied after the read either: the read
-// follows it on its connection, or follows a sync on the session's next connection.
-func (s *sentWrite) wasNotApplied(now znodeState) bool {
-	switch {
-	case now.origin != s.base.origin, now.origin == noOrigin, now.Exists != s.base.Exists:
-		return false
-	case !s.wanted.Exists: // the same znode is still there
-		return true
-	}
-	anotherHasWon := now.Version == s.base.Version+1 && !bytes.Equal(now.Data, s.wanted.Data)
-	return now.Version == s.base.Version || anotherHasWon
 }
 
 func (w *conditionalWrite) withChecks(writes ...wire.Request) (ops []wire.Request) {
@@ -141,10 +174,14 @@ func (w *conditionalWrite) withChecks(writes ...wire.Request) (ops []wire.Reques
 func (w *conditionalWrite) send(ctx context.Context, conn *connection, base znodeState, wanted Value) (Value, error) {
 	var results []wire.Result
 	isSent := false
-	submit := func(request wire.Request) (err error) {
-		isSent = true
-		results, err = conn.Multi(ctx, w.withChecks(request)...)
-		return err
+	var seen wire.Zxid
+	submit := func(request wire.Request) error {
+		return w.losses.send(w.znode, wanted.Data, func() (err error) {
+			isSent = true
+			seen = conn.LastZxid()
+			results, err = conn.Multi(ctx, w.withChecks(request)...)
+			return err
+		})
 	}
 	var err error
 	switch {
@@ -167,7 +204,7 @@ func (w *conditionalWrite) send(ctx context.Context, conn *connection, base znod
 	if len(results) == 0 {
 		isRefusal := errors.As(err, new(wire.ErrorCode)) && !isTransient(err) || errors.Is(err, client.ErrNotSent)
 		if !isRefusal {
-			w.unanswered = &sentWrite{base, wanted}
+			w.unanswered = &sentWrite{base: base, wanted: wanted, session: conn.session, seen: seen}
 		}
 		return Value{}, err
 	}
@@ -188,5 +225,5 @@ func (w *conditionalWrite) createParentsAfter(ctx context.Context, conn *connect
 	if err := w.client.createParents(ctx, conn, w.znode, wire.ModePersistent); err != nil {
 		return err
 	}
-	return errConflict
+	return errReadAgain
 }

@@ -13,8 +13,8 @@ import (
 
 // session is one ZooKeeper session of a Client.
 type session struct {
-	alive  context.Context // cancelled when a server has reported the session as expired, or the client is closed
-	expire context.CancelFunc
+	alive  context.Context // cancelled when the session has expired or is given up, or the client is closed
+	end    context.CancelCauseFunc
 	leases renewer
 }
 
@@ -55,7 +55,7 @@ func dial(lifetime context.Context, options client.Options, resumed *session) (*
 	}
 	if resumed == nil {
 		conn.session = new(session)
-		conn.session.alive, conn.session.expire = context.WithCancel(lifetime)
+		conn.session.alive, conn.session.end = context.WithCancelCause(lifetime)
 	}
 	return conn, nil
 }

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"troupe/wire"
 	"troupe/wire/treewalk"
@@ -41,11 +43,35 @@ type contenderData struct {
 	Held  bool   `json:"held"`
 	// ReadOnly means that the ACL may keep an anonymous contender from recording its grant, so only its position tells.
 	ReadOnly bool `json:"readonly,omitempty"`
+	// Ahead has the distances, in sequence numbers, to all contenders that may have been ahead of a semaphore's holder at its
+	// grant. It is nil if they are not recorded.
+	Ahead []int64 `json:"ahead,omitzero"`
 }
 
 func (d contenderData) encode() []byte {
 	data, _ := json.Marshal(d) // cannot fail for these types
 	return data
+}
+
+// encodeWaiting pads a waiter's data with the space that Ahead is likely to need.
+func (d contenderData) encodeWaiting(limit int) []byte {
+	if limit == 1 {
+		return d.encode()
+	}
+	const bytesPerDistance, maxDistances = 5, 200
+	return append(d.encode(), bytes.Repeat([]byte{' '}, len(`,"ahead":[]`)+bytesPerDistance*min(limit-1, maxDistances))...)
+}
+
+// encodeHeld returns a waiter's data after its grant. They lack Ahead if that does not fit.
+func (d contenderData) encodeHeld(limit int, ahead []int64) []byte {
+	space := len(d.encodeWaiting(limit))
+	d.Held = true
+	without := d.encode()
+	d.Ahead = ahead
+	if with := d.encode(); len(with) < space {
+		return with
+	}
+	return without
 }
 
 // decodeContender reports false for the data of another library.
@@ -87,8 +113,10 @@ func ParseLockName(name string) (sequence int64, limit int, ok bool) {
 	if err != nil || !slices.ContainsFunc(lockMarkers, func(marker string) bool { return strings.HasSuffix(prefix, marker) }) {
 		return 0, 0, false
 	}
-	if _, after, found := strings.Cut(prefix, "-limit"); found {
-		if n, err := strconv.Atoi(strings.TrimSuffix(after, "-lock-")); err == nil && n > 1 {
+	// Every waiter parses the whole queue, so this looks only at the end of the name.
+	rest := strings.TrimSuffix(prefix, "-lock-")
+	if before := strings.TrimRightFunc(rest, unicode.IsDigit); strings.HasSuffix(before, "-limit") {
+		if n, err := strconv.Atoi(rest[len(before):]); err == nil && n > 1 {
 			return int64(number), n, true
 		}
 	}

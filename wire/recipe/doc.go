@@ -12,6 +12,9 @@
 // it tries the next one as well. Its methods wait during an outage, until their context ends. The commands troupe lock,
 // locks, register and mirror are built on this package.
 //
+// If the servers begin to refuse its credentials, a Client keeps trying them in temporary sessions. Its own session survives
+// a refusal that is shorter than its timeout, and expires otherwise. If the servers have lost their data, see ErrOlderData.
+//
 // # TLS and authentication
 //
 // The ensemble of "troupe help production" requires a client certificate and a SASL password. This function connects to
@@ -72,14 +75,15 @@
 //	_c_<uuid>-limit<n>-lock-<sequence>    a semaphore with n holders
 //
 // The uuid lets a contender find its znode after the reply to its create was lost. The data are a JSON object with the
-// fields host, pid, label and held. A contender sets held when it is granted the lock, so the znode's mtime is the time
+// fields host, pid, label, held and ahead. A contender sets held when it is granted the lock, so the znode's mtime is the time
 // of the grant. An anonymous contender that may lack the permission to write has the field readonly, and counts as a holder
 // by its position. The znode's czxid is the fencing token.
 //
-// A contender may hold the lock when fewer contenders than the limit are ahead of it. A waiter lists the queue, and watches
-// as many of its nearest predecessors as the limit says. When one of them leaves, it lists the queue again. A waiter that
-// has died therefore occupies one place until its session expires, and delays nobody otherwise. If the predecessor held a
-// mutex, nobody else was ahead of it, so a handover needs no second listing, and costs the same for any number of waiters.
+// A contender may hold the lock when fewer contenders than the limit are ahead of it. A waiter lists the queue once, and
+// watches as many of its nearest predecessors as the limit says. When one of them leaves, it watches the next. A waiter that
+// has died therefore occupies one place until its session expires, and delays nobody otherwise. Nobody is ahead of the holder
+// of a mutex, and the holder of a semaphore records in ahead who still may be. So a handover needs no second listing, and costs
+// the same for any number of waiters. Only joining the queue costs more as it grows.
 //
 // A registered instance is an ephemeral child of the service's path, named instance-<host>-<pid>-<random>. Its data
 // are the application's. Missing parents of both kinds of znodes are created as containers, which the servers delete

@@ -14,35 +14,49 @@ import (
 // eventRouter passes a client's watch events to the subscriptions of their paths.
 type eventRouter struct {
 	mu     sync.Mutex
-	byRoot map[string][]*subscription
+	byRoot map[string]map[*subscription]bool
 }
 
-// subscription collects the paths of watch events at and below a root.
+// subscription collects the paths of watch events at and below its roots.
 type subscription struct {
 	router *eventRouter
-	root   string
-	depth  int             // how many levels below the root are included
+	roots  map[string]bool // guarded by the router's mutex
+	depth  int             // how many levels below a root are included
 	fired  map[string]bool // guarded by the router's mutex
 	wake   chan struct{}
 }
 
 // subscribe must be called before the watch is set, so that no event is missed.
 func (r *eventRouter) subscribe(root string, depth int) *subscription {
-	s := &subscription{router: r, root: root, depth: depth, fired: map[string]bool{}, wake: make(chan struct{}, 1)}
+	s := r.newSubscription(depth)
+	s.add(root)
+	return s
+}
+
+func (r *eventRouter) newSubscription(depth int) *subscription {
+	return &subscription{router: r, roots: map[string]bool{}, depth: depth, fired: map[string]bool{}, wake: make(chan struct{}, 1)}
+}
+
+// add subscribes to another root. Like subscribe, it precedes the watch.
+func (s *subscription) add(root string) {
+	r := s.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.byRoot == nil {
-		r.byRoot = map[string][]*subscription{}
+		r.byRoot = map[string]map[*subscription]bool{}
 	}
-	r.byRoot[root] = append(r.byRoot[root], s)
-	return s
+	if r.byRoot[root] == nil {
+		r.byRoot[root] = map[*subscription]bool{}
+	}
+	r.byRoot[root][s] = true
+	s.roots[root] = true
 }
 
 func (r *eventRouter) dispatch(event wire.WatchEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for root, depth := event.Path, 0; ; root, depth = path.Dir(root), depth+1 {
-		for _, s := range r.byRoot[root] {
+		for s := range r.byRoot[root] {
 			if depth > s.depth {
 				continue
 			}
@@ -58,13 +72,25 @@ func (r *eventRouter) dispatch(event wire.WatchEvent) {
 	}
 }
 
+func (s *subscription) remove(root string) {
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	s.removeLocked(root)
+}
+
 func (s *subscription) cancel() {
-	r := s.router
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.byRoot[s.root] = slices.DeleteFunc(r.byRoot[s.root], func(other *subscription) bool { return other == s })
-	if len(r.byRoot[s.root]) == 0 {
-		delete(r.byRoot, s.root)
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	for root := range s.roots {
+		s.removeLocked(root)
+	}
+}
+
+func (s *subscription) removeLocked(root string) {
+	delete(s.roots, root)
+	delete(s.router.byRoot[root], s)
+	if len(s.router.byRoot[root]) == 0 {
+		delete(s.router.byRoot, root)
 	}
 }
 

@@ -17,9 +17,8 @@ var (
 	// ErrUnlocked is the cause of a lock's context after Unlock.
 	ErrUnlocked = errors.New("the lock was released")
 
-	errLeaseEnding    = fmt.Errorf("%w: the ensemble has not confirmed the session in time", ErrLost)
-	errSessionExpired = fmt.Errorf("%w: the session has expired", ErrLost)
-	errZnodeDeleted   = fmt.Errorf("%w: its znode was deleted", ErrLost)
+	errLeaseEnding  = fmt.Errorf("%w: the ensemble has not confirmed the session in time", ErrLost)
+	errZnodeDeleted = fmt.Errorf("%w: its znode was deleted", ErrLost)
 )
 
 // lease is a period in which a session cannot expire. Its times are those of leaseNow.
@@ -54,9 +53,7 @@ func newHeldLock(c *Client, conn *connection, znode string, token int64, granted
 	go l.cancelBeforeLeaseEnds()
 	conn.session.leases.add(l, conn)
 	stopWatchingSession := context.AfterFunc(conn.session.alive, func() {
-		if c.lifetime.Err() == nil {
-			l.cancel(errSessionExpired)
-		}
+		l.lose(context.Cause(conn.session.alive))
 	})
 	go func() {
 		l.lose(l.watchZnode())
@@ -137,7 +134,7 @@ func (l *Lock) watchZnode() error {
 	})
 }
 
-// lose ends the lock because a request for its znode has failed, unless it has ended already.
+// lose ends the lock because its session has ended or a request for its znode has failed, unless it has ended already.
 func (l *Lock) lose(failure error) {
 	switch {
 	case l.client.lifetime.Err() != nil: // which reaches the lock with its own cause

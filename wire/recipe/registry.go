@@ -53,7 +53,8 @@ func (c *Client) Register(ctx context.Context, servicePath string, data []byte) 
 			return deleteIfExists(ctx, conn, r.znode)
 		})
 	})
-	if err := c.retry(ctx, func(conn *connection) error { return r.create(ctx, conn) }); err != nil {
+	var losses lossCounter
+	if err := c.retry(ctx, func(conn *connection) error { return r.create(ctx, conn, &losses) }); err != nil {
 		r.cancel()
 		r.remove().waitBriefly()
 		return nil, err
@@ -85,11 +86,16 @@ func (r *Registration) Update(ctx context.Context, data []byte) error {
 	if err := checkInstanceData(data); err != nil {
 		return err
 	}
-	r.data.Store(new(bytes.Clone(data)))
-	return r.client.retry(ctx, func(conn *connection) error {
+	previous := r.data.Swap(new(bytes.Clone(data)))
+	var losses lossCounter
+	err := r.client.retry(ctx, func(conn *connection) error {
 		for r.ctx.Err() == nil {
 			// Only this client writes the entry, so it may repeat the write.
-			if _, err := conn.Set(ctx, r.znode, data, client.AnyVersion); !errors.Is(err, wire.NoNode) {
+			err := losses.send(r.znode, data, func() error {
+				_, err := conn.Set(ctx, r.znode, data, client.AnyVersion)
+				return err
+			})
+			if !errors.Is(err, wire.NoNode) {
 				return err
 			}
 			if err := ctxtime.Sleep(ctx, 5*retryPause); err != nil { // while maintain creates the entry
@@ -98,6 +104,10 @@ func (r *Registration) Update(ctx context.Context, data []byte) error {
 		}
 		return errors.New("the instance is deregistered")
 	})
+	if errors.Is(err, ErrTooLarge) { // the entry could not be created again with these data
+		r.data.Store(previous)
+	}
+	return err
 }
 
 // Deregister removes the entry. If ctx ends before the servers confirm that, the client keeps trying in the background.
@@ -107,8 +117,11 @@ func (r *Registration) Deregister(ctx context.Context) error {
 }
 
 // create creates the entry. Its name is unique, so an existing znode is the result of an earlier attempt.
-func (r *Registration) create(ctx context.Context, conn *connection) error {
-	_, err := r.client.createEphemeral(ctx, conn, r.znode, func([]wire.ACL) []byte { return *r.data.Load() }, wire.ModeEphemeral)
+func (r *Registration) create(ctx context.Context, conn *connection, losses *lossCounter) error {
+	err := losses.send(r.znode, *r.data.Load(), func() error {
+		_, err := r.client.createEphemeral(ctx, conn, r.znode, func([]wire.ACL) []byte { return *r.data.Load() }, wire.ModeEphemeral)
+		return err
+	})
 	if errors.Is(err, wire.NodeExists) {
 		return nil
 	}
@@ -122,10 +135,11 @@ func (r *Registration) maintain() {
 	defer changes.cancel()
 	refused := false
 	for {
+		var losses lossCounter
 		err := r.client.retry(r.ctx, func(conn *connection) error {
 			_, _, err := conn.Get(r.ctx, r.znode, true)
 			if errors.Is(err, wire.NoNode) {
-				return r.create(r.ctx, conn)
+				return r.create(r.ctx, conn, &losses)
 			}
 			if err != nil {
 				return err

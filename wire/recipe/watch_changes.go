@@ -119,7 +119,8 @@ func (r *recursiveWatches) join(owner *Client, root string) *Client {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.client == nil {
-		r.client, r.watchers = &Client{options: owner.options, onRetry: func(error) {}}, map[string]int{}
+		r.client, r.watchers = &Client{options: owner.options, onRetry: func(error) {}, acceptsOlderData: owner.acceptsOlderData}, map[string]int{}
+		r.client.options.LastZxidSeen = owner.lastZxid()
 		r.client.start(owner.lifetime)
 	}
 	r.watchers[root]++

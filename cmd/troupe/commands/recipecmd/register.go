@@ -27,11 +27,11 @@ the first pass, is removed after three failures in a row, and comes back:
   --health-check 'pg_isready -q'                 a shell command exits with status 0
 
 The command keeps running during an outage, and the entry is created again after a
-session expiry. If this process alone gets SIGTERM, SIGINT or SIGQUIT, the entry is
-removed first, and the command's main process gets the signal after --drain, also if
-no server answers. A second signal is forwarded without draining, and so are other
-signals. A command that still runs and listens after --kill-after is registered
-again. The command's processes are killed if this process is.
+session expiry, or if the servers have lost their data. If this process alone gets
+SIGTERM, SIGINT or SIGQUIT, the entry is removed first, and the command's main process
+gets the signal after --drain, also if no server answers. A second signal is forwarded
+without draining, and so are other signals. A command that still runs and listens after
+--kill-after is registered again. The command's processes are killed if this process is.
 See 'troupe help wrapped-commands'.
 
 Exit status: the command's, or 128 plus the signal that ended it, or
@@ -49,6 +49,7 @@ type registerCommand struct {
 
 func newRegister() *cobra.Command {
 	var r registerCommand
+	r.acceptsOlderData = true // the instance is there, whatever the servers have forgotten
 	cmd := &cobra.Command{
 		Use:     "register [flags] PATH -- COMMAND [ARG...]",
 		Short:   "Register an instance of a service while a command runs",
