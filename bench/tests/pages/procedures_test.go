@@ -275,9 +275,14 @@ func (o *operator) rotatePassword(user string) {
 			listed += " (old password)"
 		}
 		wantInOrder(o.t, o.onAdmin(listSessions), listed)
-		o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
+		o.restartWriters()
 	}
 	o.push(substitute(o.t, steps[3], "app", user))
+}
+
+// restartWriters makes the writers connect with their current credentials.
+func (o *operator) restartWriters() {
+	o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
 }
 
 func (o *operator) rotateSuperDigest() {
@@ -315,6 +320,8 @@ func (o *operator) replaceCA() {
 	o.acceptsEverywhere("--tls-cert ../held/client.pem " + o.current["app"])
 	o.noteCertificates(o.members...)
 	o.issueX509SuperUser()
+	o.configureClients()
+	o.restartWriters()
 	o.push(steps[5])
 	o.configureClients()
 }
