@@ -8,6 +8,7 @@ import (
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/ports"
+	"troupe/cmd/troupe/containers/imageconfig"
 )
 
 // serveAdmin starts the admin server, with the reloader of the configuration file if there is one, and returns a
@@ -19,7 +20,8 @@ func (p *Process) serveAdmin(loaded *config.Config, info *monitor.ServerInfo, s 
 		o.PortRemedy = func() string { return ports.AdminPortRemedy(loaded) }
 		return s.ServeAdmin(o)
 	}
-	r := &reloader{path: p.ConfigPath, serverInfo: info, server: s, slowSyncThreshold: o.SlowSync, log: o.Log, events: p.events}
+	r := &reloader{path: p.ConfigPath, logins: imageconfig.CurrentLoginFiles(), serverInfo: info, server: s,
+		slowSyncThreshold: o.SlowSync, log: o.Log, events: p.events}
 	o.Reload = r.reloadBy
 	o.TakeCredentialChanges = r.reports.takeChanges
 	var err error

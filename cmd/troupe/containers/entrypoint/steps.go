@@ -62,6 +62,9 @@ func (r *runner) take(ctx context.Context, s step) (err error) {
 		if len(r.setup.RootACLUsers) > 0 {
 			r.env = r.env.with(imageconfig.RestrictsRootVariable, "1")
 		}
+		if path := r.setup.FollowedJAAS(r.env); path != "" {
+			r.env = r.env.with(imageconfig.GeneratedJAASVariable, path)
+		}
 		return r.setup.InitializeData()
 	case restoreStaged:
 		if r.start != nil {

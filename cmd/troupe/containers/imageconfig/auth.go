@@ -26,16 +26,24 @@ func (s *Setup) configureAuth(v *variables) {
 
 // clientAuth writes the JAAS file with the users. zkCli.sh in the container authenticates with it, too.
 func (s *Setup) clientAuth(v *variables) {
-	users, names := s.users(v, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS")
+	jaas, names := jaasOf(v)
 	if v.enabled("ZOO_FIPS_MODE") {
 		v.refuse("ZOO_FIPS_MODE forbids DIGEST-MD5, which ZOO_ENABLE_AUTH needs: disable one of them")
 	}
-	jaas := "Server {\n" + loginModule
+	s.jaasName = filepath.Base(s.file(jaasFile, jaas))
+	s.envScript = s.chooseEnvScript()
+	s.RootACLUsers = names
+}
+
+// jaasOf returns the text of the JAAS file, and the sorted names of its users.
+func jaasOf(v *variables) (jaas string, names []string) {
+	users, names := v.users("ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS")
+	jaas = "Server {\n" + loginModule
 	for _, name := range names {
 		jaas += fmt.Sprintf("    %s=%s\n", quoteJAAS("user_"+name), quoteJAAS(users[name]))
 	}
 	if len(v.list("ZOO_SERVER_OLD_USERS")) > 0 { // a password rotation is in progress
-		oldPasswords, oldNames := s.users(v, "ZOO_SERVER_OLD_USERS", "ZOO_SERVER_OLD_PASSWORDS")
+		oldPasswords, oldNames := v.users("ZOO_SERVER_OLD_USERS", "ZOO_SERVER_OLD_PASSWORDS")
 		for _, name := range oldNames {
 			if password, exists := users[name]; exists && password != oldPasswords[name] {
 				jaas += fmt.Sprintf("    %s=%s\n", quoteJAAS("old_user_"+name), quoteJAAS(oldPasswords[name]))
@@ -51,15 +59,13 @@ func (s *Setup) clientAuth(v *variables) {
 		password = users[user]
 	}
 	jaas += "Client {\n" + loginModule + fmt.Sprintf("    username=%s\n    password=%s;\n};\n", quoteJAAS(user), quoteJAAS(password))
-	s.jaasName = filepath.Base(s.file(jaasFile, jaas))
-	s.envScript = s.chooseEnvScript()
-	s.RootACLUsers = names
+	return jaas, names
 }
 
 // quorumAuth derives the quorum secret from the quorum users and passwords, which all servers share. Bitnami's image
 // uses them for SASL.
 func (s *Setup) quorumAuth(v *variables) {
-	users, names := s.users(v, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS")
+	users, names := v.users("ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS")
 	learner, password := v.value("ZOO_QUORUM_LEARNER_USER"), v.value("ZOO_QUORUM_LEARNER_PASSWORD")
 	if known, is := users[learner]; !is || known != password {
 		v.refuse("ZOO_QUORUM_LEARNER_USER must be listed in ZOO_QUORUM_SERVER_USERS, " +
@@ -73,7 +79,7 @@ func (s *Setup) quorumAuth(v *variables) {
 }
 
 // users returns the users' passwords, and their sorted names.
-func (s *Setup) users(v *variables, nameList, passwordList string) (passwords map[string]string, names []string) {
+func (v *variables) users(nameList, passwordList string) (passwords map[string]string, names []string) {
 	names = v.list(nameList)
 	given := v.list(passwordList)
 	if len(names) == 0 || len(names) != len(given) {
