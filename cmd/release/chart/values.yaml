@@ -42,7 +42,7 @@ quorumSecretAccept: "" # during a rotation, a second Secret whose key 'quorum' i
 tls:
   # A Secret with tls.crt, tls.key and ca.crt, as cert-manager creates it. Clients can then connect with TLS on port 2281.
   secret: ""
-  clientAuth: none # whether clients need a certificate: none, want or need
+  clientAuth: none # whether clients need a certificate: none, want or need. With need, secret must be set
   plain: null # whether clients may connect without TLS, on port 2181; by default they may, unless clientAuth is need
 
 admin:
@@ -55,12 +55,20 @@ admin:
 logins:
   # SASL users and their passwords, as in {alice: secret}. The users at installation get all permissions on the root znode.
   users: {}
-  # Or a Secret of yours, with comma-separated names in the key 'users' and passwords in the key 'passwords'.
+  # Or a Secret of yours, with comma-separated names in the key 'users' and passwords in the key 'passwords'. The servers
+  # follow its changes without a restart.
   secret: ""
-  # The user as whom zkCli.sh in the pods and 'helm test' authenticate. By default the first user at installation; under
-  # 'helm template', the first in alphabetical order.
+  # The user as whom zkCli.sh in the pods and 'helm test' authenticate. By default config.superUser if grants are enabled,
+  # and otherwise the first user at installation; under 'helm template', the first in alphabetical order.
   client: ""
   acceptSecret: "" # during a rotation, a second Secret like 'secret', whose passwords are accepted too
+
+grants:
+  # With true, a client that is no super user can touch only the subtrees that the rules grant it. Set config.superUser too.
+  enabled: false
+  # As in [{path: /app, access: rw, identity: "sasl:app"}]. Access is r or rw, and an identity is sasl:USER or x509:SUBJECT.
+  # The servers follow changes without a restart.
+  rules: []
 
 backup:
   # The interval, such as 20s or 24h. Empty disables backups. 'helm upgrade' can enable them on a running release.

@@ -34,7 +34,9 @@ func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 		"{image: {repository: a.example/b, digest: 'sha256:" + digest + "'}, global: {imageRegistry: c.example}}": {"c.example/b@sha256:" + digest},
 		"admin: {superUsersOnly: false}":                                                                          {`ZOO_CFG_admin_superUsersOnly: "false"`},
 		"tls: {secret: s, clientAuth: need}":                                                                      {"ZOO_CFG_clientPortAddress: 127.0.0.1"},
-		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER", `RequireClientSASLAuth: "true"`},
+		"{grants: {enabled: true, rules: [{path: /a b, access: r, identity: 'x509:CN=\"A\"'}]}, logins: {secret: s}, config: {superUser: root}}": {
+			`"/a b" r "x509:CN=\"A\""` + "\n    end\n", "ZOO_CFG_authProvider_grants: /grants/grants", "mountPath: /grants", "value: root"},
+		"logins: {users: {a: b, c: d}, client: c}": {"name: ZOO_CLIENT_USER", `RequireClientSASLAuth: "true"`},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {
 			`has_quorum{namespace="` + n.name + `",job="zk"}`, `job="zk-backup"`, "replacement: zk-backup", `\"uid\": \"troupe\"`},
 		"{containerSpec: {env: [{name: TZ, value: UTC}], volumeMounts: [{name: more, mountPath: /more}]}, podSpec: {containers: " +
@@ -61,7 +63,13 @@ func TestChart_InvalidValueIsRefusedAndNamed(t *testing.T) {
 		"backup: {to: /tmp}":          "to",
 		"logins: {users: {'a,b': c}}": "a,b",
 		"logins: {users: {a: 'b,c'}}": "users",
-		"tls: {plain: false}":         "secret",
+		"upgrade: {}":                 "upgrade",
+		"grants: {enabled: true, rules: [{path: /a, access: w, identity: 'sasl:a'}]}": "access",
+		"grants: {enabled: true, rules: [{path: /a, access: r, identity: a}]}":        "identity",
+		"grants: {rules: [{path: /a, access: r, identity: 'sasl:a'}]}":                "grants.enabled",
+		"{grants: {enabled: true}, admin: {superUsersOnly: false}}":                   "needs admin.superUsersOnly",
+		"tls: {clientAuth: need}": "without tls.secret",
+		"tls: {plain: false}":     "secret",
 	} {
 		if _, err := n.render(values); err == nil || !strings.Contains(err.Error()[strings.Index(err.Error(), "\n"):], name) {
 			t.Errorf("%s: error = %v, want one that names %s", values, err, name)
@@ -77,6 +85,7 @@ replicas: 5
 persistence: {log: {size: 2Gi, storageClass: fast}, storageClass: slow}
 tls: {secret: zk-tls, clientAuth: want, plain: false}
 logins: {users: {bob: pw, alice: 12345}}
+grants: {enabled: true, rules: [{path: /alice, access: rw, identity: "sasl:alice"}]}
 backup: {every: 24h, size: 3Gi, secret: s3, extraArgs: [--whole]}
 metrics: {dashboard: true, labels: {release: prometheus}}
 serviceAccount: {create: false}

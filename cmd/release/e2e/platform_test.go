@@ -175,11 +175,12 @@ func TestProduction_ValuesOfTheManualInstallAndRotateSecrets(t *testing.T) {
 	newIssuer(n).issue(time.Now().AddDate(0, 2, 0))
 	for _, generation := range []string{"1", "2"} {
 		n.kubectl("create", "secret", "generic", "zk-quorum-"+generation, "--from-literal=quorum="+strings.Repeat(generation, 32))
-		n.kubectl("create", "secret", "generic", "zk-users-"+generation, "--from-literal=users=app", "--from-literal=passwords=password"+generation)
+		n.kubectl("create", "secret", "generic", "zk-users-"+generation, "--from-literal=users=super,app",
+			"--from-literal=passwords=super"+generation+",password"+generation)
 	}
 	base := slices.Concat([]string{"upgrade", "--install", "zk", n.chart(), "--values", n.writeFile("values.yaml", values)},
 		sets(imageValues(*image), smallRequests, n.createS3Secret(*s3Endpoint), "image.registry=,affinity=null,persistence.storageClass=,persistence.size=1Gi",
-			"metrics.podMonitor=false,metrics.rules=false"))
+			"metrics.podMonitor=false,metrics.rules=false", writerGrant("app")))
 	deploy := func(edits ...string) {
 		n.step(fmt.Sprint("deploy ", edits))
 		n.helm(slices.Concat(base, sets(edits...))...)
@@ -189,6 +190,8 @@ func TestProduction_ValuesOfTheManualInstallAndRotateSecrets(t *testing.T) {
 	n.startWriter()
 	deploy()
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
+	_, err = n.tryExec("zk-0", "troupe", "cli", "--auth", "sasl:app:password1", "create", "/other")
+	n.refused(err, "grant")
 	n.awaitOutput("backup_published", "logs", "zk-0", "-c", "backup")
 
 	deploy("quorumSecretAccept=zk-quorum-2")

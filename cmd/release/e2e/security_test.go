@@ -96,3 +96,38 @@ func TestLogins_AuthFromSecretAndTLSCanBeEnabledOnRunningEnsemble(t *testing.T) 
 	n.port, n.writerFlags = 2281, []string{"-user=alice:second", "-tls=/tls"}
 	n.checkWrites("zk-0")
 }
+
+// writerGrant returns the Helm value with one grant: that of the writing client's subtree to a user.
+func writerGrant(user string) string {
+	return "grants.rules[0].path=/writer,grants.rules[0].access=rw,grants.rules[0].identity=sasl:" + user
+}
+
+func TestLogins_RemovedUsersAndGrantsEndWithoutARestart(t *testing.T) {
+	n := newNamespace(t)
+	users := func(names, passwords string) {
+		n.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, metadata: {name: own}, stringData: {users: %q, passwords: %q}}", names, passwords))
+	}
+	grantToAlice := "grants.rules[1].path=/writer,grants.rules[1].access=r,grants.rules[1].identity=sasl:alice"
+	awaitRefusal := func(want string) {
+		n.eventually(func() error {
+			_, err := n.tryExec("writer", "troupe", "cli", "--server", "zk:2181", "--auth", "sasl:alice:second", "ls", "/writer")
+			if err == nil || !strings.Contains(err.Error(), want) {
+				return fmt.Errorf("alice gets %v, want an error with %q", err, want)
+			}
+			return nil
+		})
+	}
+	users("bob,alice,super", "first,second,third")
+	n.writerFlags = []string{"-user=bob:first"}
+	n.start(1, "logins.secret=own,config.superUser=super,grants.enabled=true", writerGrant("bob"), grantToAlice)
+	pod := n.get("pod/zk-0", "{.metadata.uid} {.status.containerStatuses[0].restartCount}")
+	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
+	n.exec("writer", "troupe", "cli", "--server", "zk:2181", "--auth", "sasl:alice:second", "ls", "/writer")
+
+	n.upgrade(writerGrant("bob"))
+	awaitRefusal("grant")
+	users("bob,super", "first,third")
+	awaitRefusal("authenticat")
+	n.verify(1)
+	n.contains("the pod and its restarts", n.get("pod/zk-0", "{.metadata.uid} {.status.containerStatuses[0].restartCount}"), pod)
+}

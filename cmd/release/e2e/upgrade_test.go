@@ -63,8 +63,7 @@ func TestUpgrade_FromPreviousReleaseCanBeRolledBack(t *testing.T) {
 	n.checkWrites(podNames(3)...)
 }
 
-// Follows the changelog's steps for a release with logins, some of whose clients have no credentials yet.
-func TestUpgrade_WithLoginsCanKeepAnonymousClientsAndBeRolledBack(t *testing.T) {
+func TestUpgrade_WithLoginsKeepsItsMeaningUntilGrantsAreEnabled(t *testing.T) {
 	require(t, *previousDir, "-previous names no release")
 	n := newNamespace(t)
 	n.writerFlags = []string{"-user=bob:first"}
@@ -73,19 +72,20 @@ func TestUpgrade_WithLoginsCanKeepAnonymousClientsAndBeRolledBack(t *testing.T) 
 	n.startWriter()
 	n.verify(3)
 	n.exec("zk-0", "zkCli.sh", "create", "/open", "value") // with zkCli's open ACL
-	anonymousRead := []string{"zkCli.sh", "-server", "zk:2181", "get", "/open"}
+	read := []string{"troupe", "cli", "--server", "zk:2181", "--auth", "sasl:bob:first", "get", "/open"}
 
-	n.upgrade(imageValues(*image), "admin.superUsersOnly=true", "config.sessionRequireClientSASLAuth=false")
+	n.upgrade(imageValues(*image))
 	n.verify(3)
-	n.contains("an anonymous read", n.exec("writer", anonymousRead...), "value")
+	n.contains("a read without grants", n.exec("writer", read...), "value")
 
-	n.upgrade("config.sessionRequireClientSASLAuth=true")
+	n.upgrade("logins.users.super=second,config.superUser=super,grants.enabled=true", writerGrant("bob"))
 	n.verify(3)
-	_, err := n.tryExec("writer", anonymousRead...)
-	n.refused(err, "authenticat")
+	_, err := n.tryExec("writer", read...)
+	n.refused(err, "grant")
+	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
 
 	n.step("roll back")
 	n.helm("rollback", "zk", "1")
 	n.verify(3)
-	n.contains("an anonymous read", n.exec("writer", anonymousRead...), "value")
+	n.contains("a read without grants", n.exec("writer", read...), "value")
 }

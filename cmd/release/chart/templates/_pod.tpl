@@ -52,6 +52,10 @@ volumes:
 {{- if include "troupe.logins" . }}
 - {{- include "troupe.loginsVolume" . | nindent 2 }}
 {{- end }}
+{{- if include "troupe.grants" . }}
+- name: grants
+  configMap: {name: {{ include "troupe.name" . }}-grants}
+{{- end }}
 {{- with .Values.tls.secret }}
 - name: tls
   secret: {secretName: {{ . }}, defaultMode: 0440}
@@ -149,7 +153,7 @@ env:
 - {name: ZOO_ENABLE_AUTH, value: "yes"}
 - {name: ZOO_SERVER_USERS_FILE, value: /logins/users}
 - {name: ZOO_SERVER_PASSWORDS_FILE, value: /logins/passwords}
-{{- with .Values.logins.client }}
+{{- with include "troupe.clientUser" . }}
 - {name: ZOO_CLIENT_USER, value: {{ . | quote }}}
 {{- end }}
 {{- end }}
@@ -181,6 +185,9 @@ envFrom:
 {{- end }}
 {{- if include "troupe.logins" . }}
 - {name: logins, mountPath: /logins}
+{{- end }}
+{{- if include "troupe.grants" . }}
+- {name: grants, mountPath: /grants}
 {{- end }}
 {{- if .Values.tls.secret }}
 - {name: tls, mountPath: /tls}

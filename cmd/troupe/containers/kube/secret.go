@@ -17,9 +17,8 @@ type secret struct {
 // cannot generate it when it is rendered without access to the cluster, because every rendering would produce a new
 // value.
 //
-// The last argument names the Secret in which earlier charts kept the value. If that Secret still has one, it is
-// reused.
-func (c *Client) QuorumSecret(ctx context.Context, name, legacy string) ([]byte, error) {
+// If Helm has installed the release before, the value in its Secret helmSecret is reused.
+func (c *Client) QuorumSecret(ctx context.Context, name, helmSecret string) ([]byte, error) {
 	for {
 		var current, old secret
 		if err := c.call(ctx, http.MethodGet, "secrets/"+name, nil, &current); err != nil {
@@ -28,7 +27,7 @@ func (c *Client) QuorumSecret(ctx context.Context, name, legacy string) ([]byte,
 		if value := current.Data[secretKey]; len(value) > 0 {
 			return value, nil
 		}
-		if err := c.call(ctx, http.MethodGet, "secrets/"+legacy, nil, &old); err != nil && statusOf(err) != http.StatusNotFound {
+		if err := c.call(ctx, http.MethodGet, "secrets/"+helmSecret, nil, &old); err != nil && statusOf(err) != http.StatusNotFound {
 			return nil, err
 		}
 		value := old.Data[secretKey]

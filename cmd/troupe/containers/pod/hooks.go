@@ -42,7 +42,7 @@ func (p *Pod) PreStop(ctx context.Context) int {
 func (p *Pod) server(ctx context.Context, hostname string, log io.Writer) kube.PreStopServer {
 	configPath := p.Paths.ZooCfg()
 	gracePeriod, err := time.ParseDuration(os.Getenv(gracePeriodVariable))
-	if err != nil { // an earlier chart does not set the variable
+	if err != nil { // the pod is not from the chart, or its values have replaced the variable
 		gracePeriod = defaultGracePeriod
 	}
 	_, err = os.Stat(filepath.Join(p.Paths.ConfDir, apiAccessFile))

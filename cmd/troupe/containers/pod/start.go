@@ -80,10 +80,6 @@ func (p *Pod) BeginStart(ctx context.Context, variables []string) (*Start, error
 
 // RestoreStaged runs the restore that was staged in this pod, if the StatefulSet's restore annotation has its id.
 func (s *Start) RestoreStaged(ctx context.Context, configPath string) error {
-	if _, err := os.Stat(backupVolume + "/restore"); err == nil {
-		fmt.Fprintf(s.pod.Errs, "troupe: warning: %s/restore is ignored, and nothing is restored from it: see Restore in 'troupe help kubernetes'\n",
-			backupVolume)
-	}
 	dir := stagingDir()
 	plan, err := dir.RestorePlan()
 	switch {
