@@ -262,7 +262,8 @@ func TestRecipe_DoesNotResumeItsSessionWhileItsLoginIsRefused(t *testing.T) {
 		return client.PasswordLogin("bob", "bobsecret")(server)
 	}
 	ctx := wait.WithTimeout(t, cmdtest.Timeout)
-	c, err := recipe.Connect(ctx, s.Addr, recipe.WithSessionTimeout(cmdtest.LongSession), recipe.WithClientOptions(client.Options{Login: login}))
+	c, err := recipe.Connect(ctx, s.Addr, recipe.WithSessionTimeout(cmdtest.LongSession),
+		recipe.WithClientOptions(client.Options{Login: login, ConnectTimeout: cmdtest.Timeout}))
 	require.NoError(t, err)
 	defer c.Close(ctx)
 	before, err := c.Conn(ctx)
