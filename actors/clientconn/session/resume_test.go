@@ -57,7 +57,7 @@ func connecting(t *testing.T, id wire.SessionID, all *SharedLimits, prepare ...f
 		Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: all, MaxOutstanding: 10,
 			MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute,
 			Limits: connection.Limits{MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
-			Log: zerolog.Nop(), DisconnectLog: disconnects.New(nil, zerolog.Nop())}})
+			Auth: new(Authenticator), Log: zerolog.Nop(), DisconnectLog: disconnects.New(nil, zerolog.Nop())}})
 	for _, f := range prepare {
 		f(s)
 	}
