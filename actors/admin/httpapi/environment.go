@@ -38,14 +38,14 @@ func (s *commandService) isReadOnly(_ *commandRequest, o *orderedObject) {
 	o.put("read_only", s.o.Info.Mode() == state.RoleReadOnly)
 }
 
-// initialConfiguration shows the zoo.cfg of a standalone server. For a member of an ensemble it shows null, as
+// initialConfiguration shows the public settings of a standalone server. For a member of an ensemble it shows null, as
 // ZooKeeper does.
 func (s *commandService) initialConfiguration(_ *commandRequest, o *orderedObject) {
 	if s.o.Info.Config.Ensemble() || s.o.RedactedConfig == "" {
 		o.put("initial_configuration", nil)
 		return
 	}
-	o.put("initial_configuration", hideUserNames(s.o.RedactedConfig))
+	o.put("initial_configuration", publicSettings(s.o.RedactedConfig, s.o.Info.Config.Keeper.File))
 }
 
 // systemProperties shows those of Java's system properties that have an equivalent here.
