@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Member is a server's id and addresses in an ensemble.
@@ -59,6 +60,11 @@ func (e *Ensemble) ServerSpec(server int) ServerSpec {
 	}
 	spec := ServerSpec{Kind: all.Kind, Dir: e.Dir(server), Config: MergeConfig(lines, all.Config), Host: m.Host, Binary: all.Binary,
 		Args: all.Args, Env: all.Env, ClassPath: all.ClassPath, JVMHeap: all.JVMHeap, EnterNamespace: all.EnterNamespace}
+	for _, line := range all.Config { // a removal also concerns the lines that ServerSpec generates
+		if _, value, found := strings.Cut(line, "="); found && value == "" {
+			spec.Config = append(spec.Config, line)
+		}
+	}
 	if e.layout.AdjustSpec != nil {
 		e.layout.AdjustSpec(server, &spec)
 	}

@@ -129,3 +129,17 @@ type statusJSON struct {
 	Mode     string
 	Ensemble *health.Report
 }
+
+func TestHealth_ShowsAllHostsToAnAuthenticatedUser(t *testing.T) {
+	t.Parallel()
+	e := cmdtest.StartEnsemble(t, servers.EnsembleSpec{Binary: cmdtest.Binary(t), Servers: 3,
+		Config: cmdtest.JaasLines(t, "admin.enableServer=false", "sessionRequireClientSASLAuth=true", "4lw.commands.whitelist=")})
+	command := []string{"ensemble", "health", "--server", e.Addr(0), "--wait", cmdtest.Timeout.String()}
+	if r := cmdtest.CommandJSON[healthcheck.Result](t, 0, command...); !r.HidesAddresses() {
+		t.Errorf("without credentials, the members are %+v, want hidden hosts", r.Members)
+	}
+	wait.Until(t, "the user sees all hosts", func() bool { // a stall may outlast the command's time for its session
+		r := cmdtest.CommandJSON[healthcheck.Result](t, 0, append(command, "--auth", "sasl:bob:bobsecret")...)
+		return len(r.Members) == 3 && !r.HidesAddresses()
+	})
+}
