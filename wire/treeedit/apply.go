@@ -18,6 +18,9 @@ const maxPasses = 10
 // left after a stop is then still reachable from the root, even if the new ACL locks its author out.
 func (p *Plan) Apply(ctx context.Context) error {
 	err := p.applyOnce(ctx)
+	if err == nil && p.hasGrown && !p.deletes() && p.edit.Scope != Surveyed {
+		return ErrChanged
+	}
 	for pass := 1; err == nil && p.hasGrown && p.edit.Scope == Everything && pass < maxPasses; pass++ {
 		if err = p.surveyAgain(ctx); err == nil {
 			err = p.applyOnce(ctx)
@@ -148,22 +151,30 @@ func (p *Plan) changeEach(ctx context.Context, znodes []*znode) error {
 			return ops
 		},
 		func(e *treewalk.Entry[*znode], reply client.Reply) {
-			failure = cmp.Or(failure, p.record(e.Path, outcomeOf(reply)))
+			stat, outcome := outcomeOf(reply)
+			if stat != nil && countCreated(*stat) != e.Value.childrenCreated {
+				p.hasGrown = true
+			}
+			failure = cmp.Or(failure, p.record(e.Path, outcome))
 		})
 	return cmp.Or(failure, err, context.Cause(ctx))
 }
 
-// outcomeOf returns a request's error. A multi has it in the result of the operation that has failed.
-func outcomeOf(reply client.Reply) error {
+// outcomeOf returns the Stat after a new ACL, or a request's error. A multi has them in the results of its operations.
+func outcomeOf(reply client.Reply) (*wire.Stat, error) {
 	body, err := reply.Body()
 	if multi, is := body.(*wire.MultiReply); is && err == nil {
 		for _, result := range multi.Results {
 			if result.Err != wire.OK {
-				return result.Err
+				return nil, result.Err
 			}
+			body = result.Body
 		}
 	}
-	return err
+	if changed, is := body.(*wire.StatReply); is && err == nil {
+		return &changed.Stat, nil
+	}
+	return nil, err
 }
 
 // isConflict reports whether an outcome shows a write by somebody else, which ends an edit with the scope Unchanged.

@@ -26,7 +26,8 @@ const (
 // ErrTooLarge reports that a plan would exceed Edit.MaxPlanBytes. Nothing has been changed.
 var ErrTooLarge = errors.New("the subtree is too large")
 
-// ErrChanged reports that somebody has written to the subtree since its survey. It ends an edit with the scope Unchanged.
+// ErrChanged reports that somebody has written to the subtree since its survey. It ends an edit with the scope Unchanged. With
+// the scope Everything too, it follows a new ACL that has missed znodes which were created meanwhile.
 var ErrChanged = errors.New("the subtree has changed")
 
 // Scope says what an edit does about other clients' writes after its survey.
@@ -106,7 +107,7 @@ type Plan struct {
 	bytes   int
 	pending []*znode // parents first
 
-	hasGrown  bool // a deletion has met a child that the survey had not found
+	hasGrown  bool // a change has met a child that the survey had not found
 	wasDenied bool // the server has denied a change that the survey had expected it to allow
 }
 
@@ -116,6 +117,7 @@ type znode struct {
 	kept                Reason // "" if the znode is to be changed
 	czxid, mzxid, pzxid wire.Zxid
 	version, aversion   int32
+	childrenCreated     int32 // see countCreated
 	ephemeral           bool
 	hasACL              bool // it has the new ACL already
 	readable            bool // not set with the scope Surveyed
@@ -248,11 +250,15 @@ func (p *Plan) add(r reading) error {
 	r.pzxid = r.stat.Pzxid
 	r.version = r.stat.Version
 	r.aversion = r.stat.Aversion
+	r.childrenCreated = countCreated(r.stat)
 	r.ephemeral = r.stat.EphemeralOwner != 0
 	p.znodes = append(p.znodes, r.znode)
 	p.Totals.Found++
 	return nil
 }
+
+// countCreated returns a number that grows with each child that is created, and ignores deletions. Cversion counts both.
+func countCreated(stat wire.Stat) int32 { return stat.Cversion + stat.NumChildren }
 
 // hasSameEntries ignores the order of two ACLs, which has no effect.
 func hasSameEntries(a, b []wire.ACL) bool {

@@ -219,12 +219,13 @@ func TestPlan_UnchangedSparesWhatWasWrittenAfterTheSurvey(t *testing.T) {
 			acl                  []wire.ACL
 			canCheckStat, vanish bool
 			unnoticed            []string
+			noticedAtTheEnd      []string // the caller then has to survey again
 		}{
 			{what: "delete", canCheckStat: true},
 			{what: "delete one by one", canCheckStat: true, vanish: true},
 			{what: "delete by versions", unnoticed: []string{"setACL", "replace"}},
-			{what: "ACL", acl: wire.ReadACL, canCheckStat: true, unnoticed: []string{"setData", "create a child"}},
-			{what: "ACL by versions", acl: wire.ReadACL, unnoticed: []string{"setData", "create a child", "replace"}},
+			{what: "ACL", acl: wire.ReadACL, canCheckStat: true, unnoticed: []string{"setData"}, noticedAtTheEnd: []string{"create a child"}},
+			{what: "ACL by versions", acl: wire.ReadACL, unnoticed: []string{"setData"}, noticedAtTheEnd: []string{"create a child", "replace"}},
 		} {
 			t.Run(c.what+", "+name, func(t *testing.T) {
 				tr := newTree(t)
@@ -250,6 +251,9 @@ func TestPlan_UnchangedSparesWhatWasWrittenAfterTheSurvey(t *testing.T) {
 				}
 				if !errors.Is(err, treeedit.ErrChanged) {
 					t.Errorf("result = %+v, %v; want ErrChanged", plan.Totals, err)
+				}
+				if slices.Contains(c.noticedAtTheEnd, name) {
+					return
 				}
 				if acl, _, err := tr.other.GetACL(t.Context(), "/t/n001"); err != nil || slices.Equal(acl, c.acl) {
 					t.Errorf("the written znode has the ACL %v, %v; want it spared", acl, err)
