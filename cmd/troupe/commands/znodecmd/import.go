@@ -1,6 +1,7 @@
 package znodecmd
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -113,9 +114,14 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes subt
 		defer f.Close()
 		in = f
 	}
+	// The command before a pipe may ask for a password first, and the meter would draw over its prompt.
+	buffered := bufio.NewReader(in)
+	if _, err := buffered.Peek(1); err != nil && !errors.Is(err, io.EOF) {
+		return nodes, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
+	}
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
-	nodes, err = subtree.ParseExport(in)
+	nodes, err = subtree.ParseExport(buffered)
 	if err != nil {
 		return nodes, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
