@@ -47,6 +47,26 @@ func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 	}
 }
 
+func TestHelp_ShowsSwitchesWithoutAValue(t *testing.T) {
+	lines := [][]string{{"man"}, {"help", "lock"}}
+	var add func(c *cobra.Command)
+	add = func(c *cobra.Command) {
+		lines = append(lines, append(strings.Fields(c.CommandPath())[1:], "--help"))
+		for _, sub := range c.Commands() {
+			if sub.IsAvailableCommand() {
+				add(sub)
+			}
+		}
+	}
+	add(newRoot())
+	for _, args := range lines {
+		status, out, errs := do(args...)
+		if status != 0 || strings.Contains(out, "true|false]") || strings.Contains(out, "(default false)") || strings.Contains(out, "--help bool") {
+			t.Errorf("%q: status %d, and %s%s", args, status, out, errs)
+		}
+	}
+}
+
 var updateCommands = flag.Bool("update-commands", false, "regenerate the table of commands in the manual")
 
 func TestHelp_CommandReferenceListsEveryCommand(t *testing.T) {

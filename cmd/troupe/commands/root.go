@@ -55,6 +55,12 @@ func NewRoot() *cobra.Command {
 		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: true},
 	}
 	root.SetFlagErrorFunc(explainFlagError)
+	printHelp := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		output.OmitSwitchValues(cmd.LocalFlags())
+		output.OmitSwitchValues(cmd.InheritedFlags())
+		printHelp(cmd, args)
+	})
 	cobra.EnableCommandSorting = false
 	return root
 }

@@ -41,6 +41,7 @@ func writeMan(w io.Writer, root *cobra.Command) error {
 			case !c.IsAvailableCommand() || c.Name() == "help":
 			default:
 				text := c.UseLine() + "\n\n" + c.Long + "\n"
+				output.OmitSwitchValues(c.LocalFlags())
 				if flags := c.LocalFlags().FlagUsages(); flags != "" {
 					text += "\n" + flags
 				}
