@@ -237,8 +237,7 @@ func TestAdmit_DoesNotLogAbandonedHandshakes(t *testing.T) {
 		}
 		wait.Until(t, "its end is noticed", func() bool { return open() == 0 })
 	}
-	// A stall of the test makes one handshake look like a timeout.
-	if n := a.net.port.Stats().Rejected; n > 2 {
+	if n := a.net.port.Stats().Rejected; n > 0 {
 		t.Errorf("%d of %d abandoned handshakes are counted as refused: %s", n, handshakes, a.log)
 	}
 }

@@ -58,7 +58,9 @@ func TestHandshake_TimeoutIsNotBlamedOnTheSecret(t *testing.T) {
 					return err != nil && strings.Contains(dialer.LastError(1).Text, "MTU")
 				})
 			}
-			listenerLog.has(t, "MTU")
+			if helloTimeout < time.Minute { // otherwise the listener has seen only an abandoned handshake
+				listenerLog.has(t, "MTU")
+			}
 			if all := dialer.LastError(1).Text + listenerLog.String(); strings.Contains(all, "secret") {
 				t.Errorf("the secret is blamed: %s", all)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 	"time"
 )
 
@@ -55,7 +54,7 @@ func (p *Port) acceptAll(l net.Listener) {
 // accept admits and authenticates a connection, and passes it on.
 func (p *Port) accept(raw net.Conn) {
 	tuneRetransmission(raw)
-	c := &Inbound{Socket: Socket{Conn: raw}, port: p, acceptedAt: time.Now()}
+	c := &Inbound{Socket: Socket{Conn: raw}, port: p}
 	c.ctx, c.cancel = context.WithCancel(p.done)
 	err := p.admit(c)
 	var isRequest bool
@@ -106,21 +105,12 @@ func (p *Port) authenticate(c *Inbound) (isRequest bool, err error) {
 	handshake := p.o.Security.beginHandshake(false, nil)
 	secured := tls.Server(c, handshake.config)
 	if err := secured.HandshakeContext(p.done); err != nil {
-		return false, explainAcceptedHandshake(err)
+		return false, explainTLSError(err)
 	}
 	c.Stream = secured
 	state := secured.ConnectionState()
 	c.certificate = state.PeerCertificates[0]
 	return state.NegotiatedProtocol == requestProtocol, handshake.finish(&c.Socket, state)
-}
-
-// isAbandoned reports whether the peer has closed the connection because it no longer needs it: it keeps only the first of its
-// parallel dials (see dialHedged), has cancelled a request, or has stopped. One that has waited in vain closes it later.
-func (c *Inbound) isAbandoned(err error) bool {
-	if !IsClosedByPeer(err) && !errors.Is(err, syscall.EPIPE) {
-		return false
-	}
-	return c.read.Load() == 0 || time.Since(c.acceptedAt) < refusalTime
 }
 
 // peek reads the first byte, which distinguishes a link, TLS and a request.

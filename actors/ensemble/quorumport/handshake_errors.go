@@ -37,14 +37,10 @@ func explainDialedHandshake(err error, opened time.Time, ifRefused string) error
 	return explainTLSError(err)
 }
 
-// explainAcceptedHandshake names the cause of an error in the TLS handshake of an inbound connection. A peer with other
-// credentials or without TLS sends something that says so, and does not just close the connection.
-func explainAcceptedHandshake(err error) error {
-	if IsClosedByPeer(err) {
-		return fmt.Errorf("the peer gave up before the TLS handshake was complete; if it is a member, %s: %w", mtuAdvice, err)
-	}
-	return explainTLSError(err)
-}
+// isAbandoned reports whether the peer has closed an inbound connection during its handshake. That is routine: the peer keeps
+// only the first of its parallel dials, cancels a request that it no longer needs, or stops. A peer with other credentials or
+// without TLS sends something that says so, and one that has waited in vain reports that itself.
+func isAbandoned(err error) bool { return IsClosedByPeer(err) || errors.Is(err, syscall.EPIPE) }
 
 // explainTLSError adds advice to an error that says what the peer has sent.
 func explainTLSError(err error) error {

@@ -20,7 +20,6 @@ type Inbound struct {
 	FromUnknownHost bool
 
 	port        *Port
-	acceptedAt  time.Time
 	ctx         context.Context
 	cancel      context.CancelFunc
 	quota       int
@@ -128,9 +127,9 @@ func (c *Inbound) Drop() {
 // Close implements net.Conn.
 func (c *Inbound) Close() error { c.Drop(); return nil }
 
-// Reject drops the connection, and logs why, unless the error only says that either side no longer needs it.
+// Reject drops the connection, and logs why, unless the error only says that either side has closed it.
 func (c *Inbound) Reject(why error) {
-	if c.port.done.Err() != nil || errors.Is(why, net.ErrClosed) || c.isAbandoned(why) {
+	if c.port.done.Err() != nil || errors.Is(why, net.ErrClosed) || isAbandoned(why) {
 		c.Drop()
 		return
 	}
