@@ -164,13 +164,19 @@ func openSession(socket net.Conn, server string, opts Options) (hello *wire.Conn
 		}
 	}
 	hello, err = handshake(socket, opts)
-	if err == nil && login != nil {
+	if err != nil {
+		return nil, "", err
+	}
+	if login != nil {
 		saslUser, err = authenticate(socket, login)
 	}
 	if err == nil {
 		err = addAuth(socket, opts.Auth)
 	}
-	return hello, saslUser, err
+	if err != nil {
+		return nil, "", loginError{err}
+	}
+	return hello, saslUser, nil
 }
 
 // handshake sends the connect request and reads its answer.

@@ -27,6 +27,15 @@ var (
 	ErrClosed = errors.New("connection closed by the application")
 )
 
+// loginError is any failure between the handshake and the end of the authentication.
+type loginError struct{ error }
+
+func (e loginError) Unwrap() error { return e.error }
+
+// LoginInDoubt reports whether an attempt to connect has failed with ErrLogin, or while it waited for the verdict on its
+// credentials. Troupe delays a refusal, perhaps beyond Options.ConnectTimeout. See CheckLogin.
+func LoginInDoubt(err error) bool { return errors.Is(err, ErrLogin) || errors.As(err, new(loginError)) }
+
 // ClosedByServer reports whether the server has closed the connection without an answer. That is how it refuses a client for
 // most reasons.
 func ClosedByServer(err error) bool {

@@ -1,14 +1,23 @@
 package client
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // refusals are a Session's failed authentications since its last connection.
 type refusals struct {
-	since   time.Time // zero if there are none
+	inDoubt bool      // see LoginInDoubt
+	since   time.Time // zero if no server has refused
 	servers map[string]bool
 }
 
-func (r *refusals) add(server string) {
+// note takes the outcome of an attempt on a server.
+func (r *refusals) note(server string, err error) {
+	r.inDoubt = r.inDoubt || LoginInDoubt(err)
+	if !errors.Is(err, ErrLogin) {
+		return
+	}
 	if r.since.IsZero() {
 		r.since = time.Now()
 		r.servers = map[string]bool{}

@@ -227,9 +227,7 @@ func (s *Session) maintain(ctx context.Context) {
 			}
 			select {
 			case <-conn.Done():
-				if errors.Is(conn.Err(), ErrLogin) {
-					refused.add(conn.server)
-				}
+				refused.note(conn.server, conn.Err())
 				s.setState(Connecting, nil)
 			case <-ctx.Done():
 			}
@@ -255,7 +253,7 @@ func (s *Session) connect(ctx context.Context, refused *refusals) (conn *Conn, e
 		s.mu.Unlock()
 		user(e)
 	}
-	if len(refused.servers) > 0 {
+	if refused.inDoubt {
 		check := s.optionsWithAuths()
 		check.Servers = opts.Servers
 		err = CheckLogin(ctx, check)
@@ -263,9 +261,7 @@ func (s *Session) connect(ctx context.Context, refused *refusals) (conn *Conn, e
 	if err == nil {
 		conn, err = Dial(ctx, opts)
 	}
-	if errors.Is(err, ErrLogin) {
-		refused.add(opts.Servers[0])
-	}
+	refused.note(opts.Servers[0], err)
 	s.mu.Lock()
 	s.lastDialErr = err
 	if err == nil && opts.overlapsAttempts() {

@@ -4,16 +4,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"troupe/wire"
 )
 
+// refusalDelay is how long Troupe withholds the answer to a wrong password.
+const refusalDelay = time.Second
+
 // CheckLogin authenticates in a temporary session on one of opts.Servers, and returns an error that wraps ErrLogin if that is
 // refused. It leaves opts.Session alone.
 //
-// A server restarts a session's timeout at the handshake, before the client authenticates. So after ErrLogin, resume a session
+// A server restarts a session's timeout at the handshake, before the client authenticates. So if LoginInDoubt, resume a session
 // only once CheckLogin has succeeded. Otherwise a client that has lost its access keeps its ephemeral znodes by retrying.
 func CheckLogin(ctx context.Context, opts Options) error {
+	opts, err := opts.withDefaults()
+	if err != nil {
+		return err
+	}
+	opts.ConnectTimeout += refusalDelay
 	return inTemporarySession(ctx, opts, func(ctx context.Context, c *Conn) error {
 		err := c.Absolute().Sync(ctx, "/")
 		if errors.Is(err, wire.SessionClosedSasl) || errors.Is(err, wire.AuthFailed) { // the server requires other credentials

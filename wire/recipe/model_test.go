@@ -11,6 +11,7 @@ import (
 	"path"
 	"sync"
 	"testing"
+	"time"
 
 	"troupe/wire"
 	"troupe/wire/client"
@@ -27,7 +28,7 @@ type model struct {
 	requests map[wire.OpCode]int
 	resumed  int // handshakes with an existing session, each of which renews it
 
-	refusesLogin func(address string) bool
+	refusesLogin func(address string) bool // the answer then comes after a second, as from Troupe
 	// onMulti is called with the mutex held. It may call apply once, also later, and reports whether the reply is sent.
 	onMulti func(q *wire.Multi, apply func() wire.Reply) (reply wire.Reply, isSent bool)
 }
@@ -131,6 +132,8 @@ type modelConn struct {
 	address string
 	tree    modelTree
 	zxid    wire.Zxid
+
+	isRefused bool
 }
 
 func (m *model) serve(socket net.Conn, address string) {
@@ -155,12 +158,15 @@ func (m *model) serve(socket net.Conn, address string) {
 		var out wire.Encoder
 		m.locked(func() {
 			if conn == nil {
-				conn = &modelConn{address, m.tree, m.zxid}
+				conn = &modelConn{address: address, tree: m.tree, zxid: m.zxid}
 				open = m.handshake(frame, &out)
 			} else {
 				open = m.answer(conn, frame, &out)
 			}
 		})
+		if conn.isRefused {
+			time.Sleep(1001 * time.Millisecond)
+		}
 		if open {
 			_, _ = socket.Write(out.Bytes()) // if the client is gone, the next read fails
 		}
@@ -208,6 +214,7 @@ func (m *model) answer(conn *modelConn, frame []byte, out *wire.Encoder) bool {
 	case *wire.Auth:
 		if m.refusesLogin(conn.address) {
 			reply.Err = wire.AuthFailed
+			conn.isRefused = true
 		}
 	case *wire.GetData:
 		read(q.Path, func(z modelZnode) wire.Body { return &wire.DataReply{Data: []byte(z.data), Stat: z.stat} })

@@ -10,7 +10,7 @@ import (
 
 // outage is what a client has learned since its last connection.
 type outage struct {
-	loginRefused atomic.Bool // by any server; the only field that the attempts use
+	loginInDoubt atomic.Bool // after any attempt; the only field that the attempts use
 
 	hasOlderData    bool
 	isReported      bool

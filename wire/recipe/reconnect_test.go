@@ -22,17 +22,16 @@ func TestReconnect_RefusedLoginDoesNotRenewTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel()
 		var causes []error
-		c := m.connect(t, listenTo(m, &causes))
+		const timeout = 4 * time.Second // the client then gives up on an attempt before the refusal arrives
+		c := m.connect(t, listenTo(m, &causes), recipe.WithSessionTimeout(timeout))
 		session := sessionOf(t, c)
 		m.locked(func() { m.refusesLogin = func(string) bool { return true } })
 		conn(t, c).Abandon()
-		time.Sleep(time.Second)
-		m.locked(func() { m.resumed = 0 })
-		time.Sleep(recipe.DefaultSessionTimeout)
+		time.Sleep(2 * timeout)
 		m.locked(func() { clear(m.requests) })
 		time.Sleep(time.Minute)
 		m.locked(func() {
-			if m.resumed > 0 || m.requests[wire.OpAuth] > 100 {
+			if m.resumed != 1 || m.requests[wire.OpAuth] > 100 {
 				t.Errorf("the session was renewed %d times, and the last minute had %d logins", m.resumed, m.requests[wire.OpAuth])
 			}
 			if len(causes) != 1 || !errors.Is(causes[0], client.ErrLogin) {
@@ -44,6 +43,7 @@ func TestReconnect_RefusedLoginDoesNotRenewTheSession(t *testing.T) {
 		if got := sessionOf(t, c); got != session {
 			t.Errorf("session %#x after the refusals, want %#x", got, session)
 		}
+		time.Sleep(timeout) // for the model's delayed answers
 	})
 }
 
@@ -61,6 +61,7 @@ func TestReconnect_PassesOutdatedServers(t *testing.T) {
 				t.Fatalf("session %#x and the reports %v, want %#x and none", got, causes, session)
 			}
 		}
+		time.Sleep(5 * time.Second) // for the model's delayed answers
 	})
 }
 
