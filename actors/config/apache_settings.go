@@ -27,7 +27,7 @@ func isFileOnly(name string) bool {
 }
 
 // ApacheSettings returns the settings of an Apache ZooKeeper server with these lines, JVM flags and working directory.
-// Troupe accepts every key in both places, but ZooKeeper does not: the line zookeeper.skipACL=yes has no effect there.
+// Troupe accepts most keys in both places, but ZooKeeper does not: the line zookeeper.snapCount=5 has no effect there.
 func ApacheSettings(lines []properties.Property, flags []string, workingDir string) (all []ApacheSetting) {
 	add := func(s ApacheSetting, isRead bool) {
 		s.Support = Ignored
@@ -46,7 +46,7 @@ func ApacheSettings(lines []properties.Property, flags []string, workingDir stri
 	for _, word := range flags {
 		e := jvmFlag{word: word}.entry()
 		if _, known := keysByName().find(e.name); e.isServerProperty(known) {
-			add(ApacheSetting{Name: e.name, Value: e.value, IsFlag: true}, !isFileOnly(e.name) && (e.key == "-D"+e.name) == isUnprefixed(e.name))
+			add(ApacheSetting{Name: e.name, Value: e.value, IsFlag: true}, e.isReadByApache())
 		}
 	}
 	for _, line := range lines { // ZooKeeper makes each other line a property with the prefix "zookeeper.", which replaces a flag

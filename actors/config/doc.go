@@ -14,8 +14,8 @@
 //	keeper_*.go   applies a configuration of ClickHouse Keeper, which package keeper translates into these keys
 //	jvm_flags.go  the JVM flags, which shell_script.go finds in shell scripts
 //
-// A file may write a key as in the administrator's guide (skipACL), as the Java system property
-// (zookeeper.skipACL) or as the flag that sets it (-Dzookeeper.skipACL). Some keys (jute.maxbuffer,
+// A file may write a key as in the administrator's guide (snapCount), as the Java system property
+// (zookeeper.snapCount) or as the flag that sets it (-Dzookeeper.snapCount). Some keys (jute.maxbuffer,
 // znode.container.checkIntervalMs) work in the file, although Apache ZooKeeper reads them only from the
 // command line. The flags that its scripts would pass to Java, from the environment and from files
 // next to the zoo.cfg, count like lines of the file (jvm_flags.go).
@@ -29,7 +29,6 @@
 //
 // Differences from Apache ZooKeeper, on purpose: without a clientPort the server does not start, since
 // nobody could reach it; numbers that do not parse are refused, and not replaced by a default; every
-// switch takes true, false, yes and no, with a warning where ZooKeeper would have ignored the value and
-// kept a protection on (skipACL=true, forceSync=false); TTL nodes are on unless
-// extendedTypesEnabled=false.
+// switch takes true, false, yes and no; TTL nodes are on unless extendedTypesEnabled=false. But only
+// ZooKeeper's spelling of a key and of its value lifts a protection (protections.go).
 package config

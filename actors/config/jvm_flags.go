@@ -138,6 +138,9 @@ func (p *parser) applyFlags(flags []jvmFlag) {
 		case set && winner.value == e.value:
 		case set:
 			p.warn(e, "ignored: "+position{winner.file, winner.line}.String()+" sets it, too")
+			p.refuseIfOverriding(winner, e)
+		case e.isServerProperty(isKnown) && e.isMisplacedLift():
+			p.warnOfMisplacedLift(e)
 		case e.isServerProperty(isKnown):
 			if f.sharedVariable != "" {
 				p.warn(e, "this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset "+

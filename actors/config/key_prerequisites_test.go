@@ -17,7 +17,7 @@ func TestKeys_WarnOnceIfARequiredSettingIsMissing(t *testing.T) {
 		{needQuorumTLS, "ssl.quorum.hostnameVerification=false", pair, pair + certificates},
 		{needAltName, "ssl.x509.clientCertIdSanMatchType=6", secured, secured + san},
 		{needJAAS, "sasl.serverconfig=Other", "", jaasKey + "=/jaas.conf\n"},
-		{needEnforce, "enforce.auth.schemes=digest", "", enforceKey + "=true\n"},
+		{needEnforce, "enforce.auth.schemes=digest", enforceKey + "=false\n", enforceKey + "=true\n"},
 		{needDigest, "DigestAuthenticationProvider.superDigest=super:x", "DigestAuthenticationProvider.enabled=false\n", ""},
 		{needDiscovery, "ensemble.size=3", "", discoveryKey + "=zk.example\n"},
 	} {

@@ -111,7 +111,7 @@ func authKeys(c *Config) []Key {
 		supportedKey(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
 		supportedKey(enforceKey, "false", "whether clients must authenticate with one of enforce.auth.schemes before any other request", checked),
 		supportedKey(requiredKey, "",
-			"the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip",
+			"the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip. Without that key, the server does not start",
 			func(*parser, entry) {}).requires(needEnforce),
 		supportedKey(grantsKey, "", "the file that confines each client to its subtrees, whatever the ACLs say", func(p *parser, e entry) { p.path(e) }),
 		supportedKey("authProvider*", "",
@@ -209,10 +209,14 @@ func (p *parser) checkRequired() {
 		p.requireScheme(e, "sasl")
 		return
 	}
+	schemes := p.entries[requiredKey]
+	if _, hasSwitch := p.entries[enforceKey]; schemes.value != "" && !hasSwitch {
+		p.refuse(schemes, "without "+enforceKey+"=true, no client has to authenticate: add that, or "+enforceKey+"=false to admit all clients")
+		return
+	}
 	if !p.prerequisiteMet(needEnforce) {
 		return
 	}
-	schemes := p.entries[requiredKey]
 	for scheme := range strings.SplitSeq(schemes.value, ",") {
 		scheme = trim(scheme)
 		if scheme != "" {
@@ -227,8 +231,7 @@ func (p *parser) checkRequired() {
 // isOn reports whether a boolean key is true. Its value was validated when it was read.
 func (p *parser) isOn(key string) (entry, bool) {
 	e, ok := p.entries[key]
-	value := strings.ToLower(e.value)
-	return e, ok && (value == "true" || value == "yes")
+	return e, ok && isYes(e.value)
 }
 
 // requireScheme makes an authentication scheme mandatory, or reports that the scheme is not enabled.

@@ -40,7 +40,7 @@ Custom { com.example.LdapLoginModule required; };`
 		{"FIPS", named + "fips-mode=true\n", users, "fips-mode=true: FIPS mode forbids DIGEST-MD5"},
 		{"required", named + "sessionRequireClientSASLAuth=true\n", users, "bob super, by [sasl]"},
 		{"one of several", named + "enforce.auth.enabled=true\nenforce.auth.schemes= digest , sasl\n", users, "bob super, by [digest sasl]"},
-		{"schemes alone", plain + "enforce.auth.schemes=digest\n", users, "warning: ignored: it takes effect only together with enforce.auth.enabled=true"},
+		{"schemes switched off", plain + "enforce.auth.enabled=false\nenforce.auth.schemes=digest\n", users, "warning: ignored: it takes effect only together with enforce.auth.enabled=true"},
 	} {
 		got, warnings, problems := load(t, map[string]string{"zoo.cfg": c.cfg, "jaas.conf": c.jaas, "data/myid": "1"})
 		said := problems + warnings

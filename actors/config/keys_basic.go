@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -76,7 +75,7 @@ func accessKeys(c *Config) []Key {
 		supportedKey("sessionPasswords", "random",
 			"how session passwords are generated: random or zookeeper. With zookeeper, "+
 				"they are derived from the session id as in Apache ZooKeeper, so that sessions survive a rollback to ZooKeeper", sessionPasswords),
-		supportedKey("skipACL", "no", "yes disables all ACL checks", protectionSwitchRule(&c.SkipACL, "yes")),
+		supportedKey("skipACL", "no", "yes disables all ACL checks", boolRule(&c.SkipACL)),
 		supportedKey("ensembleAuthName", "",
 			"the names of this ensemble, comma-separated; a client that gives a different name with the authentication scheme `ensemble` is rejected",
 			ensembleAuthName),
@@ -84,7 +83,7 @@ func accessKeys(c *Config) []Key {
 			func(p *parser, e entry) { c.Secure.Login.NoDigest = isFalse(p, e) }),
 		supportedKey("DigestAuthenticationProvider.superDigest",
 			"", "the superuser's credentials for the digest scheme, as `super:HASH`, where HASH is the base64-encoded hash of `super:PASSWORD`",
-			superDigest).requires(needDigest),
+			func(_ *parser, e entry) { c.SuperDigest = e.value }).requires(needDigest),
 		supportedKey("DigestAuthenticationProvider.digestAlg",
 			SHA1, "the hash algorithm for passwords of the digest scheme: "+SHA1+", "+SHA256+" or "+SHA3256, parseDigestAlg))
 }
@@ -92,7 +91,7 @@ func accessKeys(c *Config) []Key {
 func diskKeys(c *Config) []Key {
 	return []Key{
 		supportedKey("forceSync", "yes", "whether writes are fsynced before they are acknowledged; with no, a power failure can lose acknowledged writes",
-			protectionSwitchRule(&c.ForceSync, "no")),
+			boolRule(&c.ForceSync)),
 		supportedKey("snapCount", "100000", "the number of transactions between checkpoints, which update the snapshot on disk",
 			intRule(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
 		supportedKey("autoRepair.enabled", "true",
@@ -116,38 +115,6 @@ func sessionTimeout(field *time.Duration) rule {
 		}
 		millisRule(field, 1, math.MaxInt32, "a session timeout")(p, e)
 	}
-}
-
-// protectionSwitchRule returns a rule for a boolean key that disables a protection, such as skipACL. Apache ZooKeeper recognizes only
-// one exact spelling, given as word. Troupe accepts the other spellings too, with a warning.
-func protectionSwitchRule(field *bool, word string) rule {
-	return func(p *parser, e entry) {
-		v, ok := p.parseBool(e)
-		if !ok {
-			return
-		}
-		*field = v
-		switch {
-		case v != (word == "yes"):
-		case e.value != word:
-			p.warn(e, fmt.Sprintf("treated as %s; Apache ZooKeeper accepts only that spelling, and would have ignored this value", word))
-		default:
-			p.warnOfSpelling(e)
-		}
-	}
-}
-
-// warnOfSpelling warns about a key that disables a protection, if it is spelled as a system property, which Apache
-// ZooKeeper would ignore in a file.
-func (p *parser) warnOfSpelling(e entry) {
-	if e.key != e.name && !e.isJVMFlag && !p.isKeeperFile {
-		p.warn(e, "taken as "+e.name+"; Apache ZooKeeper reads only that key from a file, and would have ignored this one")
-	}
-}
-
-func superDigest(p *parser, e entry) {
-	p.cfg.SuperDigest = e.value
-	p.warnOfSpelling(e)
 }
 
 const systemBacklog = "the operating system's limit applies to the listen backlog (net.core.somaxconn)"

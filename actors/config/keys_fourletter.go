@@ -61,7 +61,9 @@ func fourLetterWords(p *parser, e entry) {
 // checkWordRedaction keeps the default words, which need no authentication, from telling about clients, znodes or machines
 // if clients must authenticate.
 func (p *parser) checkWordRedaction() {
-	if _, hasWhitelist := p.entries[fourLetterWordsKey]; !hasWhitelist && p.cfg.clientsMustAuthenticate() {
+	whitelist, isSet := p.entries[fourLetterWordsKey]
+	hasWhitelist := isSet && (p.isKeeperFile || whitelist.isReadByApache())
+	if !hasWhitelist && p.cfg.clientsMustAuthenticate() {
 		p.cfg.Admin.RedactsWords = true
 		delete(p.cfg.FourLetterWords, "cons") // little would be left of these
 		delete(p.cfg.FourLetterWords, "envi")

@@ -103,16 +103,13 @@ func isFalse(p *parser, e entry) bool {
 func clientAuth(p *parser, e entry) {
 	switch strings.ToLower(e.value) {
 	case "need", "":
-		return
 	case "want":
 		p.tls.secure.ClientAuth = tls.VerifyClientCertIfGiven
 	case "none":
 		p.tls.secure.ClientAuth = tls.NoClientCert
 	default:
 		p.invalidValue(e, "want one of \"need\", \"want\" or \"none\"")
-		return
 	}
-	p.warnOfSpelling(e)
 }
 
 // tlsVersions maps Java's lower-cased TLS protocol names to Go's constants. Versions before 1.2 map to 0: they are

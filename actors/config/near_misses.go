@@ -30,14 +30,8 @@ func (p *parser) checkNearMisses() {
 // refuseNearMiss refuses an entry without effect if it is meant to restrict access, unless the right key has the same
 // value. The refusal replaces the entry's warning.
 func (p *parser) refuseNearMiss(e entry) {
-	meant := keyIndex{exact: p.keys.exact}.suggest(e.name)
-	if strings.EqualFold(e.name, "grantsFile") { // by analogy with quorumSecretFile
-		meant = grantsKey
-	}
-	if e.name == "config" { // a common property of other programs, which only ends like the JAAS file's key
-		return
-	}
-	if right, isSet := p.entries[meant]; !slices.Contains(restrictingKeys, meant) || isSet && right.value == e.value {
+	meant := p.keys.meantRestriction(e.name)
+	if right, isSet := p.entries[meant]; meant == "" || isSet && right.value == e.value {
 		return
 	}
 	if e.isJVMFlag && !strings.HasPrefix(meant, "java.") {
@@ -48,6 +42,19 @@ func (p *parser) refuseNearMiss(e entry) {
 	}
 	p.warnings = slices.DeleteFunc(p.warnings, func(w Warning) bool { return w.File == e.file && w.Line == e.line && w.Key == e.key })
 	p.refuse(e, "unknown key; did you mean "+meant+"? That key restricts access, so correct or remove this "+e.sourceNoun())
+}
+
+// meantRestriction returns the key that restricts access and that a name probably means, or "".
+func (x keyIndex) meantRestriction(name string) string {
+	meant := keyIndex{exact: x.exact}.suggest(name)
+	if strings.EqualFold(name, "grantsFile") { // by analogy with quorumSecretFile
+		meant = grantsKey
+	}
+	isOfOtherPrograms := name == "config" // a common property, which only ends like the JAAS file's key
+	if isOfOtherPrograms || !slices.Contains(restrictingKeys, meant) {
+		return ""
+	}
+	return meant
 }
 
 // Suggest returns the known name that a name probably means, by the rules for zoo.cfg keys, or "".

@@ -107,23 +107,32 @@ type rule func(p *parser, e entry)
 // read parses a properties file, and applies each line with the rule that the callback returns for its key. If a key is
 // repeated, its last line wins.
 func (p *parser) read(t properties.Text, file string, find func(name string) rule) {
-	lines, last := properties.Parse(t), map[string]int{}
-	for i, l := range lines {
-		last[keyName(l.Key)] = i
-	}
-	for i, l := range lines {
+	var lines []entry
+	last := map[string]entry{}
+	for _, l := range properties.Parse(t) {
 		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape,
 			badEscape: l.HasBadEscape}
-		if last[e.name] != i {
-			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
-			continue
+		lines = append(lines, e)
+		if !e.isMisplacedLift() {
+			last[e.name] = e
 		}
-		p.applyEntry(e, find(e.name))
+	}
+	for _, e := range lines {
+		switch winner := last[e.name]; {
+		case e.isMisplacedLift():
+			p.warnOfMisplacedLift(e)
+		case winner.line != e.line:
+			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", winner.line))
+			p.refuseIfOverriding(winner, e)
+		default:
+			p.applyEntry(e, find(e.name))
+		}
 	}
 }
 
 // applyEntry records a configuration entry and parses it with the rule r, unless it has an invalid escape or encoding.
 func (p *parser) applyEntry(e entry, r rule) {
+	e = p.withApacheValue(e)
 	p.entries[e.name] = e
 	switch {
 	case e.badEscape:

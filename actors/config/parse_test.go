@@ -126,8 +126,8 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"clientPortAddress=::1", "ClientAddress: ::1\n"},
 		{"clientPortListenBacklog=1024", "ClientPortListenBacklog: 1024\nwarning: zoo.cfg:3: clientPortListenBacklog: ignored: " +
 			"the operating system's limit applies to the listen backlog (net.core.somaxconn)\n"},
-		{"zookeeper.skipACL=yes", "SkipACL: true\nwarning: zoo.cfg:3: zookeeper.skipACL: taken as skipACL; " +
-			"Apache ZooKeeper reads only that key from a file, and would have ignored this one\n"},
+		{"zookeeper.skipACL=yes", "warning: zoo.cfg:3: zookeeper.skipACL: ignored, as in Apache ZooKeeper: " +
+			"only a line with the key skipACL lifts this protection\n"},
 		{"clientTcpKeepAlive=true", "TCPKeepAlive: true\n"},
 		{"datadir.autocreate=false", "DataDirAutocreate: false\n"},
 		{"tickTime=500", "TickTime: 500ms\nMinSessionTimeout: 1s\nMaxSessionTimeout: 10s\n"},

@@ -29,7 +29,7 @@ func (c *cluster) corruptLastWrite(s *servers.Server) {
 }
 
 func TestStandalone_CorruptLastWriteIsReportedAndRepaired(t *testing.T) {
-	for name, config := range map[string][]string{"without a watermark": {"forceSync=false"}, "with a watermark": nil} {
+	for name, config := range map[string][]string{"without a watermark": {"forceSync=no"}, "with a watermark": nil} {
 		t.Run(name, func(t *testing.T) {
 			servertest.SkipUnlessLong(t)
 			t.Parallel()

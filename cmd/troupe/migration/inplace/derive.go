@@ -119,26 +119,12 @@ func carriedLines(all settings) (lines, ignored []string) {
 		case s.Support == config.Ignored:
 			ignored = append(ignored, s.Name)
 		case s.IsFlag:
-			flags = append(flags, properties.FormatLine(s.Name, effectiveValue(s)))
+			flags = append(flags, properties.FormatLine(s.Name, s.EffectiveValue()))
 		default:
-			lines = append(lines, properties.FormatLine(s.Name, effectiveValue(s)))
+			lines = append(lines, properties.FormatLine(s.Name, s.EffectiveValue()))
 		}
 	}
 	return append(section("From ZooKeeper's zoo.cfg.", lines), section("From ZooKeeper's JVM flags.", flags)...), ignored
-}
-
-// effectiveValue returns what ZooKeeper makes of a value. It turns a protection off for only one word, and Troupe for its
-// synonym too: with skipACL=true, ZooKeeper still checks ACLs.
-func effectiveValue(s config.ApacheSetting) string {
-	switch {
-	case s.Name == "skipACL" && s.Value != "yes":
-		return "no"
-	case s.Name == "forceSync" && s.Value != "no":
-		return "yes"
-	case s.Name == "allowSaslFailedClients" && !strings.EqualFold(s.Value, "true"):
-		return "false"
-	}
-	return s.Value
 }
 
 // defaultLines returns those of ZooKeeper's defaults that differ from Troupe's in what monitors can reach.

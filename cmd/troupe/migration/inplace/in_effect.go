@@ -47,6 +47,11 @@ func (p *plan) dropIgnoredValues() {
 			p.warnf("ZooKeeper ignores %s=%s, so it is left out: to have it enforced, add %[1]s=true to %[3]s after the cutover", key, value, p.file.path)
 		}
 	}
+	const schemesKey, switchKey = "enforce.auth.schemes", "enforce.auth.enabled"
+	if old := p.old.settings; old.value(schemesKey) != "" && old.value(switchKey) == "" && !old.isOn("sessionRequireClientSASLAuth") {
+		p.old.settings = old.without(schemesKey)
+		p.warnf("ZooKeeper ignores %s without %s=true, so it is left out, and no client has to authenticate", schemesKey, switchKey)
+	}
 }
 
 // dropUnknownKeys leaves out the keys that are newer than the running release.
