@@ -23,18 +23,19 @@ var ErrMayBeUnmounted = errors.New("an empty directory may be a volume that is n
 
 // entry is a line of the file.
 type entry struct {
-	Source, Point string
-	Options       []string
+	Source, Point, Type string
+	Options             []string
 }
+
+var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace
 
 // parse leaves out the root, and swap space.
 func parse(text string) (entries []entry) {
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace
 	for line := range strings.Lines(text) {
 		fields := append(strings.Fields(line), "", "", "", "")
 		point := filepath.Clean(unescape(fields[1]))
 		if !strings.HasPrefix(fields[0], "#") && filepath.IsAbs(point) && point != "/" && fields[2] != "swap" {
-			entries = append(entries, entry{Source: unescape(fields[0]), Point: point, Options: strings.Split(unescape(fields[3]), ",")})
+			entries = append(entries, entry{Source: unescape(fields[0]), Point: point, Type: fields[2], Options: strings.Split(fields[3], ",")})
 		}
 	}
 	return entries
@@ -94,29 +95,68 @@ func missingVolume(entries []entry, mounts []proc.Mount, dir string) string {
 			holder = m.Point
 		}
 	}
+	var innermost string
+	var isMounted bool
 	for _, e := range entries {
 		isOther := !IsBelow(real, e.Point) && slices.ContainsFunc(mounts, func(m proc.Mount) bool { return m.Point == e.Point })
-		if isOther { // resolving its links could hang, as on NFS
+		onlySetsOptions := filepath.Clean(e.Source) == e.Point
+		if isOther || onlySetsOptions { // resolving another's links could hang, as on NFS
 			continue
 		}
 		point := RealPath(e.Point)
-		onlySetsOptions := filepath.Clean(e.Source) == e.Point
-		if IsBelow(real, point) && len(point) > len(holder) && !onlySetsOptions && !isMountedSubvolume(e, point, mounts) {
-			return point
+		if !IsBelow(real, point) || len(point) < max(len(holder), len(innermost)) {
+			continue
+		}
+		isMounted = isMounted && point == innermost // a point may have several lines, of which one is enough
+		isMounted = isMounted || slices.ContainsFunc(mounts, func(m proc.Mount) bool { return m.Point == point && e.isShownBy(m, mounts) })
+		innermost = point
+	}
+	if isMounted {
+		return ""
+	}
+	return innermost
+}
+
+// families begin the names of file systems whose mounts have the listed type. Others have aliases, or a helper such as FUSE.
+var families = []string{"ext", "xfs", "btrfs", "nfs"}
+
+// isShownBy reports whether a mount at the entry's point is the entry's volume. Devices are not compared: their names
+// change, and a snapshot of a disk has its UUID.
+func (e entry) isShownBy(m proc.Mount, mounts []proc.Mount) bool {
+	isOtherType := slices.ContainsFunc(families, func(family string) bool {
+		return strings.HasPrefix(e.Type, family) && !strings.HasPrefix(m.Type, family)
+	})
+	switch {
+	case m.Type == "autofs": // an access mounts the volume, or fails
+		return true
+	case isOtherType && !slices.Contains(e.Options, "bind") && !slices.Contains(e.Options, "rbind"):
+		return false
+	}
+	return !isBoundOntoItself(m, mounts) || e.namesSubvolumeOf(m)
+}
+
+// namesSubvolumeOf recognizes a subvolume of btrfs that is mounted at its natural path, such as /@/var at /var below the
+// root /@. That mount looks as if it were bound onto itself. A mere directory of /@ has the options of /@.
+func (e entry) namesSubvolumeOf(m proc.Mount) bool {
+	mounted := strings.Split(m.Options, ",")
+	path, id := option(e.Options, "subvol"), option(e.Options, "subvolid")
+	switch {
+	case path == "" && id == "", option(mounted, "subvol") != m.Root:
+		return false
+	case id != "":
+		return id == option(mounted, "subvolid")
+	}
+	return filepath.Join("/", path) == m.Root
+}
+
+// option returns the value of a mount option, or "".
+func option(options []string, name string) string {
+	for _, one := range options {
+		if value, is := strings.CutPrefix(one, name+"="); is {
+			return unescape(value)
 		}
 	}
 	return ""
-}
-
-// isMountedSubvolume recognizes a subvolume of btrfs that is mounted at its natural path, such as /@/var at /var below the
-// root /@. That mount looks as if it were bound onto itself.
-func isMountedSubvolume(e entry, point string, mounts []proc.Mount) bool {
-	return slices.ContainsFunc(e.Options, func(option string) bool {
-		name, value, _ := strings.Cut(option, "=")
-		return slices.ContainsFunc(mounts, func(m proc.Mount) bool {
-			return m.Point == point && (name == "subvolid" || name == "subvol" && m.Root == filepath.Join("/", value))
-		})
-	})
 }
 
 // isBoundOntoItself reports whether a mount shows the same files as the mount below it. systemd gives a service such mounts

@@ -19,8 +19,16 @@ func TestMissingVolume(t *testing.T) {
 		t.Fatal(err)
 	}
 	listed := "/dev/b " + top + `/my\040srv/ ext4 nofail 0 2`
-	root := proc.Mount{ID: 1, Device: "8:1", Root: "/", Point: "/"}
-	volume := proc.Mount{ID: 2, Parent: 1, Device: "8:2", Root: "/", Point: point}
+	root := proc.Mount{ID: 1, Device: "8:1", Type: "ext4", Root: "/", Point: "/"}
+	volume := proc.Mount{ID: 2, Parent: 1, Device: "8:2", Type: "ext4", Root: "/", Point: point}
+	const ofRoot = "rw,subvolid=256,subvol=/"
+	btrfs, escaped := "/dev/a "+link+" btrfs ", strings.ReplaceAll(point, " ", `\040`)
+	bound := func(options string) []proc.Mount {
+		return []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Type: "btrfs", Root: point, Point: point, Options: options}}
+	}
+	ofType := func(name string) []proc.Mount {
+		return []proc.Mount{{ID: 2, Parent: 1, Device: "0:9", Type: name, Root: "/", Point: point}}
+	}
 	for _, c := range []struct {
 		name, fstab, dir string
 		mounts           []proc.Mount
@@ -31,19 +39,31 @@ func TestMissingVolume(t *testing.T) {
 		{name: "behind a link", fstab: listed, dir: link + "/zk", isMissing: true},
 		{name: "listed by a link", fstab: "/dev/b " + link + " ext4 noauto", dir: point, isMissing: true},
 		{name: "only bound by systemd", fstab: listed, dir: point, isMissing: true,
-			mounts: []proc.Mount{{ID: 3, Parent: 1, Device: "8:1", Root: point, Point: point}}},
+			mounts: []proc.Mount{{ID: 3, Parent: 1, Device: "8:1", Type: "ext4", Root: point, Point: point}}},
 		{name: "mounted", fstab: listed, dir: point + "/zk", mounts: []proc.Mount{volume}},
 		{name: "mounted, and bound by systemd", fstab: listed, dir: point,
-			mounts: []proc.Mount{volume, {ID: 3, Parent: 2, Device: "8:2", Root: "/", Point: point}}},
+			mounts: []proc.Mount{volume, {ID: 3, Parent: 2, Device: "8:2", Type: "ext4", Root: "/", Point: point}}},
 		{name: "bound from the same disk", fstab: listed, dir: point,
-			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: "/disk", Point: point}}},
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Type: "ext4", Root: "/disk", Point: point}}},
 		{name: "on a volume of its own below the missing one", fstab: listed, dir: point + "/zk/data",
-			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:3", Root: "/", Point: point + "/zk"}}},
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:3", Type: "ext4", Root: "/", Point: point + "/zk"}}},
 		{name: "a name with the same beginning", fstab: listed, dir: point + "2"},
-		{name: "a subvolume at its natural path", fstab: "/dev/a " + link + ` btrfs subvol=` + strings.ReplaceAll(point, " ", `\040`), dir: point,
-			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: point, Point: point}}},
-		{name: "another subvolume, and only bound by systemd", fstab: "/dev/a " + link + " btrfs subvol=@zk", dir: point, isMissing: true,
-			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Root: point, Point: point}}},
+		{name: "a subvolume at its natural path", fstab: btrfs + "subvol=" + escaped, dir: point, mounts: bound("subvolid=257,subvol=" + escaped)},
+		{name: "that subvolume by its id", fstab: btrfs + "subvolid=257", dir: point, mounts: bound("subvolid=257,subvol=" + escaped)},
+		{name: "another subvolume, and only bound by systemd", fstab: btrfs + "subvol=@zk", dir: point, mounts: bound(ofRoot), isMissing: true},
+		{name: "the root's id on another disk", fstab: btrfs + "subvolid=256,subvol=/data", dir: point, mounts: bound(ofRoot), isMissing: true},
+		{name: "a subvolume named like its point", fstab: btrfs + "subvol=" + escaped, dir: point, mounts: bound(ofRoot), isMissing: true},
+		{name: "a subvolume, on a root of ext4", fstab: btrfs + "subvolid=256,subvol=/data", dir: point, isMissing: true,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:1", Type: "ext4", Root: point, Point: point}}},
+		{name: "that subvolume is mounted", fstab: btrfs + "subvolid=256,subvol=/data", dir: point,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "0:40", Type: "btrfs", Root: "/data", Point: point, Options: "subvolid=256,subvol=/data"}}},
+		{name: "something else is mounted", fstab: listed, dir: point, mounts: ofType("tmpfs"), isMissing: true},
+		{name: "one of two lines", fstab: "tmpfs " + link + " tmpfs noauto\n" + listed, dir: point, mounts: ofType("tmpfs")},
+		{name: "an automount", fstab: listed, dir: point, mounts: ofType("autofs")},
+		{name: "a later version of the type", fstab: "host:/zk " + link + " nfs", dir: point, mounts: ofType("nfs4")},
+		{name: "a bind mount with any type", fstab: "/disk " + link + " ext4 bind", dir: point, mounts: ofType("xfs")},
+		{name: "an outer volume only", fstab: listed + "\n/dev/c " + top + " ext4", dir: point, isMissing: true,
+			mounts: []proc.Mount{{ID: 2, Parent: 1, Device: "8:3", Type: "ext4", Root: "/", Point: top}}},
 		{name: "a comment", fstab: "#" + listed, dir: point},
 		{name: "a line that only sets options", fstab: top + " " + top + " none bind,noexec", dir: point},
 	} {
