@@ -101,18 +101,19 @@ func appendSingleBytes(b []byte, text string, limit rune) []byte {
 
 // DigestMismatch is a difference between a tree and ZooKeeper's. The zero value says that there is none.
 type DigestMismatch struct {
-	Zxid wire.Zxid // the first transaction after which the digests differed
+	Zxid wire.Zxid // the transaction since which the digests differ
 	// NonASCIIPath is set if the cause may be another charset, and not another tree.
 	NonASCIIPath string
 }
 
-// Compare notes ZooKeeper's digest after a transaction. A match ends a mismatch that a charset can explain, since it covers
-// the whole tree.
+// Compare notes ZooKeeper's digest after a transaction. A match ends any mismatch, since it covers the whole tree. ZooKeeper
+// computes a digest before it applies the transaction, and gets it wrong after a used-up sequence counter, or after a write to
+// the root that is pipelined with creates. It starts from its tree's digest again once no write is outstanding.
 func (m *DigestMismatch) Compare(at wire.Zxid, d *TreeDigest, digest uint64) {
 	switch matches := d.Matches(digest); {
-	case matches && m.NonASCIIPath != "":
+	case matches:
 		*m = DigestMismatch{}
-	case !matches && m.Zxid == 0:
+	case m.Zxid == 0:
 		m.Zxid = at
 		if dependsOnCharset := d.utf8 != d.singleByte[0]; dependsOnCharset {
 			m.NonASCIIPath = d.nonASCIIPath

@@ -39,12 +39,15 @@ func TestDigest_AnotherCharsetHasARemedyThatWorks(t *testing.T) {
 	}
 }
 
-func TestDigest_MismatchWithASCIINamesStays(t *testing.T) {
+func TestDigest_MismatchLastsUntilADigestMatches(t *testing.T) {
 	var d TreeDigest
 	var got DigestMismatch
 	got.Compare(1, &d, 7)
-	got.Compare(2, &d, 0)
+	got.Compare(2, &d, 8)
 	if got.Zxid != 1 || got.CharsetAdvice() != "" {
 		t.Errorf("mismatch = %+v, want one at zxid 1 that no charset explains", got)
+	}
+	if got.Compare(3, &d, 0); got.Zxid != 0 {
+		t.Errorf("mismatch after a match = %+v, want none", got)
 	}
 }

@@ -40,6 +40,10 @@ type Files struct {
 	// LimitReader wraps the reader of a snapshot's uncompressed content, to fail with ErrOutOfMemory when it is too large.
 	// nil sets no limit.
 	LimitReader func(io.Reader) io.Reader
+	// AreInUse says that their server is running. Load then reads as far as it has written, and does not fail with ErrChanged.
+	AreInUse bool
+	// MayLackLogs makes Load accept the newest snapshot without any log, although it is fuzzy or has older ones beside it.
+	MayLackLogs bool
 
 	dataDir, dataLogDir string
 }

@@ -61,6 +61,9 @@ func (f *Files) Load(begin func() Tree, progress func(Progress)) (*LoadResult, e
 	}
 	l.endExpired()
 	l.result.HasConfigNode = l.hasConfigNode
+	if f.AreInUse {
+		return l.result, nil
+	}
 	return l.result, f.checkUnchanged()
 }
 
@@ -120,12 +123,21 @@ func (l *loadState) checkLogless(s file) error {
 		return nil
 	}
 	selfContained := !l.hasDigest || l.fuzzyUntil == s.zxid
-	if s.zxid > 0 && len(l.files.snapshots) == 1 && selfContained {
+	isCopy := s.zxid > 0 && len(l.files.snapshots) == 1 && selfContained
+	hasWrites := max(s.zxid, l.newestChange) > 0
+	if isCopy || hasWrites && l.files.MayLackLogs {
 		l.result.NoLog = true
+		if !isCopy { // the zxid of a tree is not below those of its znodes
+			l.result.Zxid = max(s.zxid, l.newestChange)
+		}
 		return nil
 	}
+	otherwise := "if it never had any data, move version-2 away"
+	if hasWrites {
+		otherwise = "if they are lost, set trustCopiedData=true for one start, which imports the newest snapshot without the later writes"
+	}
 	return &FileError{File: l.files.directories()[len(l.files.directories())-1], Offset: -1, Problem: "there are snapshots, and no transaction log",
-		Remedy: "set dataLogDir to the directory in which the old server had its logs; if it never had any data, move version-2 away"}
+		Remedy: "set dataLogDir to the directory in which the old server had its logs; " + otherwise}
 }
 
 // read reads a snapshot.
@@ -196,6 +208,9 @@ func (l *loadState) log(f file) error {
 	in.last = max(l.result.Zxid, f.zxid) - 1
 	for {
 		t, err := in.next()
+		if l.files.AreInUse && errors.Is(err, ErrChanged) && f == l.files.logs[len(l.files.logs)-1] {
+			return nil
+		}
 		if err != nil {
 			return err
 		}

@@ -331,6 +331,40 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 	}
 }
 
+// TestLoad_ReadsFilesInUseAsFarAsTheyAreWritten writes each possible rest of a log after its reader has buffered zeros there.
+func TestLoad_ReadsFilesInUseAsFarAsTheyAreWritten(t *testing.T) {
+	a := newApache(t, 8, false)
+	a.steps(6)
+	path := a.files("log")[0]
+	whole, err := os.ReadFile(path)
+	require.NoError(a, err)
+	whole = bytes.TrimRight(whole, "\x00")
+	for written := logHeaderBytes; written < len(whole); written += 7 {
+		require.NoError(a, os.WriteFile(path, append(whole[:written:written], make([]byte, len(whole))...), 0o600))
+		in, err := openLog(path)
+		require.NoError(a, err)
+		require.NoError(a, os.WriteFile(path, append(slices.Clip(whole), make([]byte, len(whole))...), 0o600))
+		for txn := new(Txn); txn != nil; {
+			txn, err = in.next()
+		}
+		in.close()
+		if err != nil && !errors.Is(err, ErrChanged) {
+			t.Fatalf("with %d bytes written: got %v, want no damage", written, err)
+		}
+	}
+
+	b := newApache(t, 9, false)
+	b.steps(30)
+	f, err := FindFiles(filepath.Dir(b.dir), "")
+	require.NoError(b, err)
+	f.AreInUse = true
+	before := b.last
+	found, err := f.Load(func() Tree { b.steps(3); b.snapshot(0); return newPlainTree() }, func(Progress) {})
+	if err != nil || found.Zxid < before {
+		t.Errorf("Load = %+v, %v; want at least the zxid %v", found, err, before)
+	}
+}
+
 func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	dir := t.TempDir()
 	if f, err := FindFiles(dir, ""); f != nil || err != nil {

@@ -35,6 +35,7 @@ type txnReplay struct {
 	legacyOwners       map[string]int64    // ephemeralOwners in the encoding of 3.5.3, by path; digests use the raw value
 	missingACLs        map[string]struct{} // paths of znodes whose ACL is missing in the snapshot, until a transaction sets it
 	hasConfigNode      bool                // the snapshot has /zookeeper/config, which ZooKeeper 3.4 lacks
+	newestChange       wire.Zxid           // the highest zxid in the snapshot's znodes
 	firstContradiction string              // first path whose state contradicted a transaction; without a snapshot, that means earlier logs are missing
 }
 

@@ -120,6 +120,7 @@ func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.
 	owner := d.Int64()
 	z.Pzxid = wire.Zxid(d.Int64())
 	z.Kind, z.OwnerOrTTL = kindOf(owner, sessions)
+	r.newestChange = max(r.newestChange, z.Mzxid, z.Pzxid)
 	path = normalizeRoot(path)
 	malformed := path[0] != '/' || strings.HasSuffix(path, "/") || strings.Contains(path, "//")
 	if path != "/" && malformed {

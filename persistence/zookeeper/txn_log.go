@@ -98,7 +98,7 @@ func (l *logFile) next() (*Txn, error) {
 		return nil, l.handleEnd(nil)
 	}
 	if uint64(adler32.Checksum(l.record[:n])) != binary.BigEndian.Uint64(head[:8]) {
-		return nil, errDamage(l.name, l.offset, "a transaction's checksum does not match", l.last)
+		return nil, l.errUnreadable("a transaction's checksum does not match")
 	}
 	t, err := decodeTxn(l.record[:n])
 	if err != nil {
@@ -127,9 +127,17 @@ func (l *logFile) handleEnd(err error) error {
 		return readError(l.name, err)
 	}
 	if at > 0 {
-		return errDamage(l.name, l.offset, fmt.Sprintf("a transaction is unreadable, but others follow: %v at offset %d", z, at), l.last)
+		return l.errUnreadable(fmt.Sprintf("a transaction is unreadable, but others follow: %v at offset %d", z, at))
 	}
 	return nil
+}
+
+// errUnreadable returns the error for the next transaction. If that is whole by now, a server was just writing it.
+func (l *logFile) errUnreadable(problem string) error {
+	if _, isWhole := l.recordAt(l.offset); isWhole {
+		return errChanged(l.name)
+	}
+	return errDamage(l.name, l.offset, problem, l.last)
 }
 
 // zeroPadding is a buffer of zeros, to compare with the padding after the last transaction.

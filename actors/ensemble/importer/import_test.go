@@ -80,8 +80,13 @@ func TestImport_NoticesThatALogHasGrownSinceARehearsal(t *testing.T) {
 func TestImport_TakesDoubtfulFilesOnlyWithTrustCopiedData(t *testing.T) {
 	for refusal, harm := range map[string]func(*disk){
 		"has no transaction log": func(d *disk) { require.NoError(t, os.Remove(filepath.Join(d.cfg.DataDir, "version-2", "log.4"))) },
-		"the writes in between":  func(d *disk) { d.write("version-2/snapshot.5", []byte("ZKSN")) },
-		"digest mismatch":        func(d *disk) { d.write("version-2/log.4", append(session(4), setRoot(5, 7)...)) },
+		"if they are lost, set trustCopiedData": func(d *disk) {
+			dir := filepath.Join(d.cfg.DataDir, "version-2")
+			require.NoError(t, os.Link(filepath.Join(dir, "snapshot.3"), filepath.Join(dir, "snapshot.0")))
+			require.NoError(t, os.Remove(filepath.Join(dir, "log.4")))
+		},
+		"the writes in between": func(d *disk) { d.write("version-2/snapshot.5", []byte("ZKSN")) },
+		"digest mismatch":       func(d *disk) { d.write("version-2/log.4", append(session(4), setRoot(5, 7)...)) },
 	} {
 		d := newDisk(t)
 		harm(d)
