@@ -32,6 +32,11 @@ func Decode(data []byte) (Text, error) {
 	return Text{Content: strings.TrimSuffix(content, endOfFile)}, nil
 }
 
+// NewReader returns the UTF-8 of a stream in one of Decode's encodings, without a byte order mark.
+func NewReader(in io.Reader) io.Reader {
+	return transform.NewReader(in, unicode.BOMOverride(transform.Nop))
+}
+
 // IsText reports whether a part of a Text was validly encoded.
 func IsText(s string) bool { return !strings.ContainsRune(s, utf8.RuneError) }
 

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +18,6 @@ import (
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/cmdutil/target"
 )
-
-// maxLineBytes limits a line of a script, which may contain a znode's data.
-const maxLineBytes = 64 << 20
 
 const shellHelp = `A shell for Troupe and every other server that speaks the ZooKeeper protocol,
 with the commands, flags and output of zkCli.
@@ -216,14 +212,16 @@ func run(ctx context.Context, s shellOptions, args []string, in io.Reader, out, 
 func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
-	input := bufio.NewScanner(in)
-	input.Buffer(nil, maxLineBytes)
 	lines := make(chan string)
-	go func() { // so that an interrupt does not wait for the next line
+	var unreadable error // it may be read once lines is closed
+	go func() {          // so that an interrupt does not wait for the next line
 		defer close(lines)
-		for input.Scan() {
+		for line, err := range scriptLines(in) {
+			if unreadable = err; err != nil {
+				return
+			}
 			select {
-			case lines <- input.Text():
+			case lines <- line:
 			case <-reading.Done():
 				return
 			}
@@ -248,8 +246,8 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		case ctx.Err() != nil:
 			s.out.printError("Interrupted")
 			return output.ErrFailed
-		case !more && input.Err() != nil:
-			return fmt.Errorf("cannot read commands from standard input: %w", input.Err())
+		case !more && unreadable != nil:
+			return fmt.Errorf("cannot read commands from standard input: %w", unreadable)
 		case !more && s.hasWatch && len(s.expired) > 0:
 			continue // report the session's expiry first
 		case !more:

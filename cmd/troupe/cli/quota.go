@@ -163,7 +163,7 @@ func setQuota(c *invocation) error {
 		return zkCliError(err, path)
 	}
 	c.setField("quota", limits)
-	used, err := readQuota(c, at+"/"+statsName)
+	used, err := c.ensureUsage(at)
 	if err != nil {
 		return zkCliError(err, path)
 	}
@@ -240,10 +240,20 @@ func (c *invocation) storeLimit(at, key string, value int64) (quota, error) {
 	}
 	limits = quota{"count": -1, "bytes": -1, "countHardLimit": -1, "byteHardLimit": -1}
 	limits[key] = value
-	if err := c.createMissing(at+"/"+limitsName, []byte(limits.String())); err != nil {
+	return limits, c.createMissing(at+"/"+limitsName, []byte(limits.String()))
+}
+
+// ensureUsage returns the usage of the quota that is stored below the path at. It creates the znode with the usage if that is
+// missing, also for an old quota, which the server does not enforce without it.
+func (c *invocation) ensureUsage(at string) (quota, error) {
+	path := at + "/" + statsName
+	if used, err := readQuota(c, path); !errors.Is(err, wire.NoNode) {
+		return used, err
+	}
+	if err := c.createMissing(path, []byte(quota{"count": 0, "bytes": 0}.String())); err != nil {
 		return nil, err
 	}
-	return limits, c.createMissing(at+"/"+statsName, []byte(quota{"count": 0, "bytes": 0}.String()))
+	return readQuota(c, path) // the server has counted the subtree
 }
 
 func (c *invocation) createMissing(path string, data []byte) error {

@@ -97,6 +97,7 @@ func (r *reader) decode(chunk []byte) (string, error) {
 	}
 	text := strings.ReplaceAll(strings.ReplaceAll(string(chunk), "\r\n", "\n"), "\r", "\n")
 	text = strings.TrimSuffix(text, "\x1a") // Ctrl-Z, which some DOS editors append to a file
+	text = withYAMLStrings(text)
 	forbidden := func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r <= 0x9f || r == 0x2028 || r == 0x2029 || r == 0xfffe || r == 0xffff
 	}

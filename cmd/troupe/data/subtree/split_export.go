@@ -8,8 +8,7 @@ import (
 	"os"
 	"regexp"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"troupe/wire/properties"
 )
 
 const (
@@ -57,7 +56,7 @@ func textReader(in io.Reader) io.Reader {
 			checked.read = info.Size() // fail at once
 		}
 	}
-	return transform.NewReader(checked, unicode.BOMOverride(transform.Nop))
+	return properties.NewReader(checked)
 }
 
 // splitExport passes a file to parse in chunks, each a YAML mapping of whole znodes.
