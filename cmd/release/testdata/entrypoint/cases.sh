@@ -27,8 +27,9 @@ case_credentials_of_earlier_release() {
 }
 
 case_data_in_another_volume() {
-	start -v "$PWD/volume:/srv/zk" -e ZOO_DATA_DIR=/srv/zk/a -e ZOO_DATA_LOG_DIR=/srv/zk/a "$IMAGE"
-	start "$IMAGE" bash -c 'export ZOO_DATA_DIR=${ZOO_DATA_DIR:-/srv/zk/a}; '"$serve"
+	local top=/var/lib/zookeeper
+	start -v "$PWD/volume:$top" -e ZOO_DATA_DIR=$top/data -e ZOO_DATA_LOG_DIR=$top/log "$IMAGE"
+	start "$IMAGE"
 }
 
 case_log_dir() {

@@ -5,14 +5,17 @@ import (
 	"strings"
 
 	"troupe/actors/config"
+	"troupe/cmd/troupe/cmdutil/output"
 )
 
-// The volumes of the official image and of Bitnami's.
+// The volumes of the official image, of Bitnami's and of Confluent's.
 const (
 	officialData  = "/data"
 	officialLog   = "/datalog"
 	bitnamiVolume = "/bitnami"
 	bitnamiData   = "/bitnami/zookeeper/data"
+	confluentData = "/var/lib/zookeeper/data"
+	confluentLog  = "/var/lib/zookeeper/log"
 )
 
 // The subdirectories of a data directory in which Troupe and Apache ZooKeeper keep their files.
@@ -22,7 +25,7 @@ const (
 )
 
 // usualDataDirs are the patterns of the data directories of the widely used ZooKeeper images.
-var usualDataDirs = []string{officialData, bitnamiData, "/var/lib/zookeeper", "/var/lib/zookeeper/data", "/opt/zookeeper*/data"}
+var usualDataDirs = []string{officialData, bitnamiData, "/var/lib/zookeeper", confluentData, "/opt/zookeeper*/data"}
 
 func (e Environment) exists(pattern ...string) bool {
 	return len(e.Glob(filepath.Join(pattern...))) > 0
@@ -75,6 +78,11 @@ func (s *Setup) reportDiscardedData(e Environment, refuse func(format string, ar
 	const problem = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
 		"%s Volumes in 'troupe help docker'"
 	switch {
+	case s.hasReportedData: // its remedy changes the directories
+	case e.isKept(data) && e.isInEmptyDir(log): // only the user puts a new log there
+		s.warn(problem, "the transaction log", log, "see")
+	case e.isKept(log) && e.isInEmptyDir(data):
+		s.warn(problem, "the snapshot", data, "see")
 	case e.isKept(data) && !e.isKept(log):
 		report(problem, "the transaction log", log, remedy)
 	case e.isKept(log) && !e.IsPersistent(data):
@@ -83,7 +91,7 @@ func (s *Setup) reportDiscardedData(e Environment, refuse func(format string, ar
 		for _, pattern := range usualDataDirs {
 			if dirs := e.Glob(pattern); len(dirs) > 0 && e.isKept(dirs[0]) && !e.hasData(dirs[0]) {
 				refuse("the volume at %s would stay empty, and the data in %s would be discarded with this container: set %s, "+
-					"or remove that mount. See Volumes in 'troupe help docker'", dirs[0], data, s.dataDirSetting(dirs[0]))
+					"or remove that mount. See Volumes in 'troupe help docker'", dirs[0], data, s.directorySettings(e, dirs[0]))
 				return
 			}
 		}
@@ -96,7 +104,7 @@ func (s *Setup) defaultDataDir(v *variables, e Environment) string {
 		return officialData
 	}
 	inOfficial, inBitnami := e.hasData(officialData), e.hasData(bitnamiData)
-	keepsOfficial := e.IsPersistent(officialData) && (inOfficial || !s.BitnamiLayout)
+	keepsOfficial := inOfficial && e.IsPersistent(officialData) || !s.BitnamiLayout && e.isKept(officialData)
 	isStray := !s.BitnamiLayout && e.exists(officialData, apacheFiles) // the official image has run here, and has ignored the volume
 	switch {
 	case inOfficial && inBitnami && !e.IsPersistent(officialData):
@@ -154,26 +162,41 @@ func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(forma
 		return
 	}
 	s.reportAnonymousData(e, refuse)
-	for _, pattern := range usualDataDirs {
-		for _, dir := range e.Glob(pattern) {
-			if e.hasData(dir) && e.IsPersistent(dir) {
-				refuse("the data directory %s is empty, but the volume at %s has data: set %s, and mount the transaction log "+
-					"at %s if it is elsewhere. To start with an empty tree, remove that mount", dataDir, dir, s.dataDirSetting(dir), officialLog)
-				s.reportedDirs = append(s.reportedDirs, dir)
-			}
+	for _, dir := range e.dirsWithData() {
+		if s.hasReportedData || !e.IsPersistent(dir) || dir == confluentLog {
+			continue
 		}
+		remedy := s.directorySettings(e, dir)
+		if e.separateLogOf(dir) == "" {
+			remedy += ", and mount the transaction log at " + officialLog + " if it is elsewhere"
+		}
+		refuse("the data directory %s is empty, but the volume at %s has data: set %s. To start with an empty tree, remove that mount", dataDir, dir, remedy)
+		s.hasReportedData = true
 	}
 }
 
-// dataDirSetting says how the user selects a data directory.
-func (s *Setup) dataDirSetting(dir string) string {
-	switch {
-	case s.keepsZooCfg:
-		return "dataDir=" + dir + " in " + s.ConfigPath
-	case strings.HasPrefix(s.ZooCfg(), "dataDir="):
-		return "ZOO_DATA_DIR=" + dir
+// separateLogOf returns the directory in which another image has the transaction log of a data directory, or "".
+func (e Environment) separateLogOf(dataDir string) string {
+	if dataDir == confluentData && (e.hasTroupeLog(confluentLog) || e.exists(confluentLog, apacheFiles, "log.*")) {
+		return confluentLog
 	}
-	return "dataDir=" + dir
+	return ""
+}
+
+// directorySettings says how the user selects a data directory, and its transaction log.
+func (s *Setup) directorySettings(e Environment, dataDir string) string {
+	dataKey, logKey := "dataDir=", "dataLogDir="
+	if !s.keepsZooCfg && strings.HasPrefix(s.ZooCfg(), dataKey) {
+		dataKey, logKey = "ZOO_DATA_DIR=", "ZOO_DATA_LOG_DIR="
+	}
+	settings := dataKey + output.EscapeForTerminal(dataDir)
+	if log := e.separateLogOf(dataDir); log != "" {
+		settings += " and " + logKey + log
+	}
+	if s.keepsZooCfg {
+		settings += " in " + s.ConfigPath
+	}
+	return settings
 }
 
 // reportAnonymousData reports data in an anonymous /data, beside the empty dataDir of the user's zoo.cfg. Release 0.6.0 leaves
@@ -192,5 +215,5 @@ func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, ar
 	}
 	refuse("the data directory %s is empty, but the anonymous volume at %s has data, which only a named volume keeps: %s. "+
 		"To start with an empty tree, remove the container", s.Config.DataDir, officialData, remedy)
-	s.reportedDirs = append(s.reportedDirs, officialData)
+	s.hasReportedData = true
 }

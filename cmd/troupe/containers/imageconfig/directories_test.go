@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -149,5 +150,34 @@ func TestMountTable_TellsNamedFromAnonymousVolumes(t *testing.T) {
 		if got := mounts.isPersistent(path); got != want {
 			t.Errorf("isPersistent(%q) = %t, want %t", path, got, want)
 		}
+	}
+}
+
+func TestRead_PutsNoLogInAnEmptyDirBesideAClaim(t *testing.T) {
+	const apart = "/data/troupe/state /datalog/troupe/log"
+	for name, c := range map[string]struct{ emptyDirs, files, variables, log, warning string }{
+		"two claims":      {log: "/datalog"},
+		"two emptyDirs":   {emptyDirs: "/data /datalog", log: "/datalog"},
+		"beside a claim":  {emptyDirs: "/datalog", log: "/data"},
+		"the user's word": {emptyDirs: "/datalog", variables: "ZOO_DATA_LOG_DIR=/datalog", log: "/datalog", warning: "log is in /datalog"},
+		"an existing log": {emptyDirs: "/datalog", files: apart, log: "/datalog", warning: "log is in /datalog"},
+		"the snapshot":    {emptyDirs: "/data", log: "/datalog", warning: "snapshot is in /data"},
+	} {
+		e := volumes{c.files, "/data /datalog"}.environment("host", strings.Fields(c.variables))
+		var mounts []proc.Mount
+		for _, point := range []string{"/data", "/datalog"} {
+			root := "/var/lib/kubelet/pods/5f/volumes/kubernetes.io~csi/pvc-1/mount"
+			if slices.Contains(strings.Fields(c.emptyDirs), point) {
+				root = "/var/lib/kubelet/pods/5f/volumes/kubernetes.io~empty-dir" + point
+			}
+			mounts = append(mounts, proc.Mount{Root: root, Point: point, Type: "ext4"})
+		}
+		e.MountPoints = newMountTable(mounts).points()
+		e.EmptyDirs = emptyDirs(mounts)
+		s, err := Read(e)
+		if err != nil || s.Config.DataLogDir != c.log {
+			t.Fatalf("%s: the log is in %q, %v; want %q", name, s.Config.DataLogDir, err, c.log)
+		}
+		wantWarning(t, s, name, c.warning)
 	}
 }

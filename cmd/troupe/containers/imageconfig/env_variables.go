@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"troupe/wire/properties"
 )
 
 // variables reads the environment of a container.
@@ -32,15 +34,31 @@ func (v *variables) value(name string) string { return v.singleLine(name, v.text
 // text returns the trimmed value of a variable, which may have several lines. The file named by NAME_FILE takes
 // precedence.
 func (v *variables) text(name string) string {
-	value := v.get(name)
-	if file := v.get(name + "_FILE"); file != "" {
-		content, err := os.ReadFile(file)
-		if err != nil {
-			v.refuse("%s_FILE: %w", name, err)
-		}
-		value = string(content)
+	file := v.get(name + "_FILE")
+	if file == "" {
+		return strings.TrimSpace(v.get(name))
 	}
-	return strings.TrimSpace(value)
+	value, err := readText(file)
+	if err != nil {
+		v.refuse("%s_FILE: %w", name, err)
+	}
+	return value
+}
+
+// readText returns the trimmed text of a user's file.
+func readText(path string) (string, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	text, err := properties.Decode(data)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", path, err)
+	case !properties.IsText(text.Content):
+		return "", fmt.Errorf("%s is not valid UTF-8: save the file as UTF-8", path)
+	}
+	return strings.TrimSpace(text.Content), nil
 }
 
 // singleLine refuses a value with several lines, which would inject further zoo.cfg keys.

@@ -67,15 +67,33 @@ func memoryMounts(mounts []proc.Mount) (points []string) {
 	return points
 }
 
-// isKept reports whether the user means to keep a path. Compose files for tests often have a tmpfs at /datalog.
+// emptyDirs returns the mount points of a pod's emptyDir volumes on disk. Those in memory are among the memoryMounts.
+func emptyDirs(mounts []proc.Mount) (points []string) {
+	for _, m := range mounts {
+		if strings.Contains(m.Root, "/kubernetes.io~empty-dir/") {
+			points = append(points, m.Point)
+		}
+	}
+	return points
+}
+
+// isKept reports whether the user means to keep a path. Compose files for tests often have a tmpfs at /datalog, and pods an emptyDir.
 func (e Environment) isKept(path string) bool {
-	var innermost string // a volume may be mounted within a tmpfs
+	return e.IsPersistent(path) && !slices.Contains(e.MemoryMounts, e.mountPointOf(path)) && !e.isInEmptyDir(path)
+}
+
+func (e Environment) isInEmptyDir(path string) bool {
+	return slices.Contains(e.EmptyDirs, e.mountPointOf(path))
+}
+
+// mountPointOf returns the innermost mount point above a path, or "". A volume may be mounted within a tmpfs.
+func (e Environment) mountPointOf(path string) (innermost string) {
 	for _, point := range e.MountPoints {
 		if fstab.IsBelow(path, point) && len(point) > len(innermost) {
 			innermost = point
 		}
 	}
-	return e.IsPersistent(path) && !slices.Contains(e.MemoryMounts, innermost)
+	return innermost
 }
 
 // isMountedReadOnly reports whether a path is mounted read-only. It takes an error for a no.

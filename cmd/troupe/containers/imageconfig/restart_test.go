@@ -116,8 +116,8 @@ func TestRead_NewLogGoesWhereAScriptHasSeenIt(t *testing.T) {
 // The script exports ZOO_DATA_DIR=/data/snap and ZOO_DATA_LOG_DIR=/data, which looks like the default.
 func TestRead_LogStaysWhereAScriptHasPutIt(t *testing.T) {
 	for files, want := range map[string]string{
-		"/data/snap/troupe/state /data/troupe/log": "/data",
-		"/data/troupe/state /data/troupe/log":      "/data/snap", // that log belongs to another tree
+		"/data/snap/troupe/state /data/troupe/log":              "/data",
+		"/data/troupe/state /data/troupe/log /data/snap/troupe": "/data/snap", // that log belongs to another tree
 	} {
 		e := volumes{named: "/data", files: files}.environment("host", []string{"ZOO_DATA_DIR=/data/snap"})
 		e.ScriptLogDir = "/data"

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -21,8 +20,8 @@ func (s *Setup) resolveMyID(v *variables, hostname string) {
 		name = "ZOO_SERVER_ID"
 	}
 	id := v.value(name)
-	stored, err := os.ReadFile(s.myIDPath())
-	if own := strings.TrimSpace(string(stored)); err == nil && id != "" && id != own {
+	own, err := readText(s.myIDPath())
+	if err == nil && id != "" && id != own {
 		s.warn("%s has no effect: %s says that this volume belongs to server %s, not %s", name, s.myIDPath(), own, id)
 	}
 	if !errors.Is(err, fs.ErrNotExist) || s.Config.Gather.Enabled() {

@@ -46,7 +46,7 @@ type Setup struct {
 	keepsZooCfg      bool     // the user has named, mounted or edited the zoo.cfg
 	ignoresVariables bool     // that zoo.cfg was not generated in the first place
 	ownDirs          []string // the directories to create
-	reportedDirs     []string // directories with unused data that a message names already
+	hasReportedData  bool     // a message names unused data, and the directories to set
 
 	generated          generatedFiles
 	jaasName           string // of the generated JAAS file, in ConfDir
@@ -76,6 +76,7 @@ type Environment struct {
 	InChartPod   bool     // whether the container is in a pod of the Helm chart, where an earlier release may have generated the zoo.cfg
 	MountPoints  []string // of the volumes and the mounted files
 	MemoryMounts []string // the mount points of tmpfs
+	EmptyDirs    []string // the mount points of volumes that Kubernetes discards with the pod
 	Glob         func(pattern string) []string
 	IsMounted    func(path string) bool // whether the path is in a volume
 	IsPersistent func(path string) bool // whether the path is in a volume that outlives the container
@@ -95,7 +96,8 @@ func CurrentEnvironment(r Request, variables []string) (Environment, error) {
 	}
 	mounts := newMountTable(all)
 	return Environment{Request: r, Variables: variables, Hostname: name, Glob: glob, MountPoints: mounts.points(), MemoryMounts: memoryMounts(all),
-		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsReadOnly: isMountedReadOnly, IsSameFile: isSameFile}, err
+		EmptyDirs: emptyDirs(all), IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent,
+		IsReadOnly: isMountedReadOnly, IsSameFile: isSameFile}, err
 }
 
 // Read resolves the configuration, and changes nothing. Its error names every variable that cannot be honored.
@@ -130,10 +132,13 @@ func Read(e Environment) (*Setup, error) {
 			refuse = s.warn
 		}
 		s.refuseIgnoredData(v, e, refuse)
+		startsServer := !e.IgnoresServerID // or it predicts that
+		if startsServer {
+			s.reportOtherData(e, refuse)
+		}
 		s.reportDiscardedData(e, refuse)
 		s.refuseSplitBrain(v, e.Variables, refuse)
-		if !e.IgnoresServerID { // the command starts a server, or predicts that
-			s.reportOtherData(e, refuse)
+		if startsServer {
 			s.warnOfKeptFiles()
 		}
 	}

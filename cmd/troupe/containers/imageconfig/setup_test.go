@@ -41,7 +41,7 @@ func (v volumes) read(variables ...string) (*Setup, error) {
 
 func (v volumes) environment(hostname string, variables []string) Environment {
 	return Environment{Variables: variables, Hostname: hostname, Glob: v.glob, IsMounted: v.isPersistent, IsPersistent: v.isPersistent,
-		IsSameFile: func(a, b string) bool { return a == b }}
+		IsSameFile: func(a, b string) bool { return a == b }, IsReadOnly: func(string) bool { return false }}
 }
 
 // read calls Read with the given variables, in a container without volumes.
