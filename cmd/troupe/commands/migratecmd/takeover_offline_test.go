@@ -473,3 +473,39 @@ func TestOffline_DryRunFindsADifferingDigest(t *testing.T) {
 	m.offline(0, "Copied")
 	m.wantServed("/new")
 }
+
+func TestOffline_TakesEveryFlagOfAFileOrNone(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	const flags = "-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest"
+	file := m.dir + "/flags"
+	m.write(file, "# java.env\nSERVER_JVMFLAGS=\""+flags+"\"\n")
+	m.offline(1, file+", line 2", "--jvm-flags", "@"+file)
+	m.write(file, "\ufeff"+flags+"\r\n")
+	const keys = "JVM flags: enforce.auth.enabled, enforce.auth.schemes."
+	m.offline(0, keys, "--jvm-flags", "@"+file, "--dry-run")
+	m.offlineAsPrinted(0, keys)
+	m.wantLines("enforce.auth.enabled=true")
+	m.offline(0, "ignores enforce.auth.schemes without", "--jvm-flags", "-Dzookeeper.enforce.auth.schemes=digest")
+}
+
+func TestOffline_KeepsTheDataOfATrialAside(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, "", "cli", "--server", m.address, "create", "/trial", "value")
+	cmdtest.Expect(t, 0, "", "stop", m.cfg)
+	m.offline(0, "will be kept aside", "--dry-run")
+	m.offline(0, "before-migration-")
+	m.wantServed("/old")
+}
+
+func TestOffline_ReplacesAMigrationByHandOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	m := newOfflineMachine(t)
+	require.NoError(t, os.CopyFS(m.dataDir, os.DirFS(m.oldData)))
+	cmdtest.Expect(t, 0, "", "start", m.cfg)
+	cmdtest.Expect(t, 0, "", "cli", "--server", m.address, "create", "/new", "value")
+	cmdtest.Expect(t, 0, "", "stop", m.cfg)
+	m.offline(1, "If they are from a trial, add --accept-data-loss")
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -16,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/actors/config"
 	"troupe/cmd/troupe/migration/zkprocess"
 	"troupe/persistence/durable"
 	"troupe/persistence/zookeeper"
@@ -120,6 +122,17 @@ func errUnknownFlags(why, more string) error {
 	return fmt.Errorf("%s. %s. Run this command with --dry-run while ZooKeeper runs, and do not restart it afterwards.%s "+
 		"If ZooKeeper cannot start, or runs in a container or in another program, add --jvm-flags '-Dkey=value ...', or '--jvm-flags %s'",
 		why, flagsMatter, more, noFlags)
+}
+
+// printFlagKeys lets the operator see that the flags are those that ZooKeeper had.
+func (p *offlinePlan) printFlagKeys(out io.Writer) {
+	var keys []string
+	for _, s := range p.old.settings {
+		if s.IsFlag && s.Support != config.Ignored && !slices.Contains(locationKeys, s.Name) {
+			keys = append(keys, s.Name)
+		}
+	}
+	fmt.Fprintf(out, "The keys taken from its JVM flags: %s.\n", cmp.Or(shown(strings.Join(keys, ", ")), "none"))
 }
 
 // checkFlags returns an error unless the flags are known to be those of ZooKeeper's last run.

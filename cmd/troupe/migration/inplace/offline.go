@@ -81,6 +81,7 @@ func lockConfigDir(configPath string) (unlock func(), err error) {
 
 func (p *offlinePlan) print(out io.Writer) {
 	p.record.printPredecessor(out)
+	p.printFlagKeys(out)
 	p.printFiles(out)
 	for _, key := range slices.Sorted(maps.Keys(p.copies)) {
 		fmt.Fprintf(out, "%s is a copy of ZooKeeper's file.\n", shown(p.copies[key].path))

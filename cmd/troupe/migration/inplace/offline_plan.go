@@ -12,15 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rs/zerolog"
-
 	"troupe/actors/config"
 	"troupe/actors/ensemble/importer"
 	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/cmd/troupe/cmdutil/serviceuser"
 	"troupe/cmd/troupe/migration/zkpackage"
 	"troupe/cmd/troupe/migration/zkprocess"
-	"troupe/persistence"
 	"troupe/persistence/zookeeper"
 	"troupe/wire/properties"
 )
@@ -336,13 +333,10 @@ func (p *offlinePlan) tryImport() error {
 		p.warnf("too little memory is free to try the import beside ZooKeeper: repeat the dry run once ZooKeeper is stopped")
 		return nil
 	}
-	err := readerOf(dirs...).Try(func() error {
-		_, _, err := importer.CheckImport(&original, persistence.Options{}, zerolog.Nop())
-		return err
-	})
-	if fault, ofFile := errors.AsType[*zookeeper.FileError](err); ofFile && p.running != "" { // a file that grows may look damaged
-		p.warnf("the import could not be tried while ZooKeeper writes (%s: %s): repeat the dry run when ZooKeeper is idle or stopped",
-			shown(fault.File), fault.Problem)
+	err := readerOf(dirs...).Try(func() error { return importer.TryImport(&original, p.running != "") })
+	mayBePurged := p.running != "" && errors.Is(err, fs.ErrNotExist)
+	if fault, ofFile := errors.AsType[*zookeeper.FileError](err); ofFile && mayBePurged {
+		p.warnf("the import could not be tried, because ZooKeeper has removed %s meanwhile: repeat the dry run", shown(fault.File))
 		return nil
 	}
 	return err

@@ -28,6 +28,11 @@ func (p *offlinePlan) checkIsWanted() error {
 	var hasWrites bool
 	err = serviceuser.Of(p.present).Try(func() (err error) {
 		imported = importer.RecordedZxid(p.present)
+		if p.earlier == nil && imported == 0 {
+			if isTrial, err := beganEmpty(p.present); isTrial || err != nil { // commit keeps those data aside
+				return err
+			}
+		}
 		hasWrites, err = mayHaveClientWrites(p.present, imported, p.files.ExportedZxid)
 		return err
 	})
@@ -35,6 +40,10 @@ func (p *offlinePlan) checkIsWanted() error {
 	case err != nil:
 		return fmt.Errorf("cannot tell whether Troupe's data have writes that ZooKeeper lacks: %w. %s", err, discardAdvice)
 	case hasWrites:
+		if p.earlier == nil { // a rehearsal with a copy of the data looks like a migration by hand
+			return fmt.Errorf("the data in %s come from an import or a restore, and have writes of clients that ZooKeeper lacks. "+
+				"If they are from a trial, add --accept-data-loss, which keeps them aside. Otherwise this machine needs no migration", shown(dataDirs(p.present)))
+		}
 		return fmt.Errorf("this machine is already migrated, and Troupe's data in %s have writes of clients that ZooKeeper lacks. "+
 			"To keep those data, stop ZooKeeper and start Troupe. %s", shown(dataDirs(p.present)), discardAdvice)
 	case imported == 0, p.running != "", p.earlier != nil && p.earlier.Offline.IsIncomplete:
@@ -44,6 +53,21 @@ func (p *offlinePlan) checkIsWanted() error {
 		return err
 	}
 	return errors.New("this machine is already migrated, and ZooKeeper has written nothing since, so Troupe's data are the newer ones. " + discardAdvice)
+}
+
+// beganEmpty reports whether a stopped server's tree descends from no import, no live migration and no restore.
+func beganEmpty(c *config.Config) (_ bool, err error) {
+	readOnly := unlocked.New().Options()
+	dirs, err := persistence.InspectDataDirs(c.DataDir, c.DataLogDir, readOnly)
+	if err != nil || !dirs.HasData || dirs.ImportedZxid != 0 {
+		return false, err
+	}
+	log, err := persistence.OpenActiveLog(c.DataDir, c.DataLogDir, readOnly)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	return log.EpochHistory().Import().First == 0, nil
 }
 
 // mayHaveClientWrites reports whether a stopped server has logged a client's write, or trimmed its log, after its import and
