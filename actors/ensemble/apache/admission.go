@@ -14,6 +14,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/role"
 	"troupe/actors/security/trust"
 	"troupe/cluster/apache"
 	"troupe/persistence/zookeeper"
@@ -30,6 +32,9 @@ import (
 // admissionTimeout limits one check of all old client ports.
 const admissionTimeout = 8 * time.Second
 
+// admissionRetryInterval is the time between two checks while the result keeps this server from serving.
+const admissionRetryInterval = 10 * time.Second
+
 // The client ports in ZooKeeper's documentation. Its membership names the real ones only if its server.N lines do.
 const (
 	usualClientPort = 2181
@@ -38,17 +43,32 @@ const (
 
 // admission is the result of a check. All fields are empty if the old servers admit this server's clients.
 type admission struct {
-	finding         string
-	unauthenticated bool   // the finding is that an old server has required authentication
-	unchecked       string // why there is no result
+	Finding string `json:"finding"`
+	// LacksAuth says that the old servers require authentication which this server does not. It then serves no client.
+	LacksAuth bool `json:"lacks_auth"`
+
+	foundOnlyTLS bool   // the finding holds only if the old servers have no plaintext port
+	unchecked    string // why there is no result
+}
+
+// after returns the result that holds if a check yields a, given the earlier one, which may be nil.
+func (a admission) after(earlier *admission) admission {
+	switch {
+	case earlier == nil || earlier.unchecked != "":
+	case a.unchecked != "": // the operator has closed the old client ports
+		return *earlier
+	case a.foundOnlyTLS && !earlier.LacksAuth: // the operator has closed only the plaintext ones so far, after moving their clients here
+		a.LacksAuth = false
+	}
+	return a
 }
 
 // testClient is the least authenticated client that this server admits.
 type testClient struct {
 	session     wire.SessionID // 0 for a new one
-	plaintext   bool           // it needs no TLS
-	certificate bool
-	digest      bool // it authenticates with the digest scheme, which accepts any password
+	Plaintext   bool           `json:"plaintext"` // it needs no TLS
+	Certificate bool           `json:"certificate"`
+	Digest      bool           `json:"digest"` // it authenticates with the digest scheme, which accepts any password
 }
 
 // weakestClient returns false if this server admits only clients that know a SASL credential.
@@ -56,14 +76,14 @@ func weakestClient(c *config.Config) (testClient, bool) {
 	s := &c.Secure
 	ip := net.ParseIP(c.ClientAddress)
 	onlyLocalPlaintext := s.Port != 0 && ip.IsLoopback()
-	weakest := testClient{plaintext: !s.Only && !onlyLocalPlaintext}
-	weakest.certificate = !weakest.plaintext && NeedsCertificate(c)
+	weakest := testClient{Plaintext: !s.Only && !onlyLocalPlaintext}
+	weakest.Certificate = !weakest.Plaintext && NeedsCertificate(c)
 	switch required := s.Login.Required; {
 	case len(required) == 0, slices.Contains(required, "ip"):
 	case slices.Contains(required, "digest"):
-		weakest.digest = true
+		weakest.Digest = true
 	case slices.Contains(required, "x509"):
-		weakest = testClient{certificate: true}
+		weakest = testClient{Certificate: true}
 	default:
 		return testClient{}, false
 	}
@@ -80,7 +100,7 @@ func NeedsCertificate(c *config.Config) bool {
 func AdmitsAnonymous(ctx context.Context, c *config.Config, address string, isTLS bool) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()
-	_, err := testClient{certificate: NeedsCertificate(c)}.try(ctx, c, clientPort{address, isTLS})
+	_, err := testClient{Certificate: NeedsCertificate(c)}.try(ctx, c, clientPort{address, isTLS})
 	if errors.Is(err, wire.SessionClosedSasl) {
 		return false, nil
 	}
@@ -88,13 +108,25 @@ func AdmitsAnonymous(ctx context.Context, c *config.Config, address string, isTL
 }
 
 // startAdmissionCheck begins a check, unless a cutover is in progress or there is no leader.
-func (f *Follower) startAdmissionCheck(c actor.Context) {
+func (f *Follower) startAdmissionCheck(c actor.Context) (hasBegun bool) {
 	_, needed := weakestClient(f.o.OldEnsemble.config)
 	needed = needed && !f.isVoter && f.hasOldLeader()
 	f.o.OldEnsemble.update(func(p *peermsg.Migration) { p.CheckingAdmission = needed })
+	f.sinceAdmissionCheck = 0
 	if needed {
 		f.step(c, apache.OpenTestSession{})
 		f.step(c, apache.Sync{Request: &testSessionOpened{}})
+	}
+	return needed
+}
+
+// repeatRefusedAdmissionCheck notices that the operator has changed the old servers, or has opened a port.
+func (f *Follower) repeatRefusedAdmissionCheck(c actor.Context, elapsed time.Duration) {
+	if p := f.o.OldEnsemble.Progress(); !p.AdmitsUnauthenticated || p.CheckingAdmission || f.acceptedConn != f.leaderConn {
+		return
+	}
+	if f.sinceAdmissionCheck += elapsed; f.sinceAdmissionCheck >= admissionRetryInterval {
+		f.startAdmissionCheck(c)
 	}
 }
 
@@ -106,7 +138,8 @@ func (f *Follower) onTestSessionOpened(c actor.Context) {
 	self := c.Self()
 	root := c.ActorSystem().Root
 	go func() {
-		root.Send(self, &admissionChecked{from, checkAdmission(f.lifetime, e.config, weakest, e.oldClientAddresses(f.lifetime))})
+		result := checkAdmission(f.lifetime, e.config, weakest, e.oldClientAddresses(f.lifetime))
+		root.Send(self, &admissionChecked{from, e.recordAdmission(result)})
 	}()
 }
 
@@ -117,6 +150,25 @@ func (f *Follower) onAdmissionChecked(c actor.Context, m *admissionChecked) {
 	f.o.OldEnsemble.setAdmission(m.result)
 	if m.from == f.leaderConn {
 		f.step(c, apache.CloseTestSession{})
+		f.serveIfAdmitted(c)
+	}
+}
+
+// serveIfAdmitted begins to serve clients, or turns them away if this server lacks authentication.
+func (f *Follower) serveIfAdmitted(c actor.Context) {
+	e := f.o.OldEnsemble
+	switch a := e.admission(); {
+	case !f.hasOldLeader(), f.acceptedConn != f.leaderConn, f.serving && !a.LacksAuth:
+	case !a.LacksAuth:
+		f.serve(c)
+	default:
+		f.suspend(c)
+		c.Send(c.Parent(), &role.TurnAwayClients{})
+		why := reason.TakeoverLacksAuth.New(a.Finding)
+		if e.state.UnavailableReason().Code != why.Code {
+			e.log.Warn().Str("code", why.Code).Msg(why.Text)
+		}
+		e.state.SetUnavailableReason(why)
 	}
 }
 
@@ -129,15 +181,35 @@ func (m *Migration) admission() admission {
 	return *m.lastAdmission
 }
 
-// setAdmission ends a check. An earlier result still holds once the old client ports are closed.
+// recordAdmission returns the result that holds after a check, and writes it to disk.
+func (m *Migration) recordAdmission(checked admission) admission {
+	m.recording.Lock()
+	defer m.recording.Unlock()
+	result := checked.after(m.recordedAdmission)
+	if result.unchecked != "" || m.recordedAdmission != nil && result == *m.recordedAdmission {
+		return result
+	}
+	m.recordedAdmission = &result
+	if err := saveAdmission(m.config, result); err != nil {
+		m.log.Warn().Str("code", "takeover_admission_unrecorded").Err(err).Msg("cannot record which clients the old servers admit")
+	}
+	return result
+}
+
+// setAdmission ends a check.
 func (m *Migration) setAdmission(a admission) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if a.unchecked == "" || m.lastAdmission == nil {
-		m.lastAdmission = &a
-	}
+	m.lastAdmission = &a
 	m.progress.CheckingAdmission = false
-	m.progress.AdmitsUnauthenticated = m.lastAdmission.unauthenticated
+	m.progress.AdmitsUnauthenticated = a.LacksAuth
+}
+
+// hasAdmission reports whether a check has ended since the process has started.
+func (m *Migration) hasAdmission() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.lastAdmission != nil
 }
 
 // oldClientAddresses returns the addresses at which the old servers may serve clients.
@@ -168,29 +240,33 @@ func (e *OldEnsemble) oldClientAddresses(ctx context.Context) (addresses []strin
 func checkAdmission(ctx context.Context, c *config.Config, weakest testClient, addresses []string) admission {
 	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()
-	var authenticationAt, tlsAt string
+	var authenticationAt, certificateAt, tlsAt string
 	for port := range findClientPorts(ctx, addresses) {
 		offersTLS, err := weakest.try(ctx, c, port)
 		switch {
-		case err == nil && port.isTLS && weakest.plaintext:
+		case err == nil && port.isTLS && weakest.Plaintext:
 			tlsAt = cmp.Or(tlsAt, port.address)
 		case err == nil:
 			return admission{}
-		case weakest.certificate && !port.isTLS: // the certificate might have been enough
+		case weakest.Certificate && !port.isTLS: // the certificate might have been enough
 		case errors.Is(err, wire.SessionClosedSasl):
 			authenticationAt = cmp.Or(authenticationAt, port.address)
-		case offersTLS && !weakest.certificate && ctx.Err() == nil && !errors.Is(err, client.ErrSessionExpired):
-			tlsAt = cmp.Or(tlsAt, port.address)
+		case offersTLS && !weakest.Certificate && ctx.Err() == nil && !errors.Is(err, client.ErrSessionExpired):
+			certificateAt = cmp.Or(certificateAt, port.address)
 		}
 	}
 	switch {
 	case authenticationAt != "":
-		return admission{unauthenticated: true, finding: fmt.Sprintf("the old server at %s requires clients to authenticate, but this server "+
-			"admits anonymous clients, and forwards their writes: copy sessionRequireClientSASLAuth or enforce.auth.*, and the SASL settings, "+
-			"from the old servers' zoo.cfg or JVM flags", authenticationAt)}
+		return admission{LacksAuth: true, Finding: fmt.Sprintf("the old server at %s requires clients to authenticate, but this server "+
+			"does not: copy sessionRequireClientSASLAuth or enforce.auth.*, and the SASL settings, "+
+			"from the old servers' zoo.cfg or JVM flags, and restart this server", authenticationAt)}
 	case tlsAt != "":
-		return admission{finding: fmt.Sprintf("the old server at %s requires TLS or a client certificate, and no other old client port was found, "+
+		return admission{Finding: fmt.Sprintf("the old server at %s requires TLS, and no other old client port was found, "+
 			"but this server admits clients without: copy the old servers' ssl.* settings, and remove clientPort", tlsAt)}
+	case certificateAt != "":
+		return admission{LacksAuth: true, foundOnlyTLS: true, Finding: fmt.Sprintf("the old server at %s requires a client certificate, "+
+			"but this server does not: copy the old servers' ssl.* settings, remove clientPort, and restart this server. "+
+			"If the old servers also have a plaintext port, let this server reach it", certificateAt)}
 	}
 	return admission{unchecked: "No old client port could be tried: check yourself that the new servers require the same authentication as the old ones"}
 }
@@ -238,16 +314,16 @@ func (t testClient) try(ctx context.Context, c *config.Config, port clientPort) 
 		o.Session = t.session
 		o.Password = zookeeper.SessionPassword(t.session)
 	}
-	if t.digest {
+	if t.Digest {
 		o.Auth = []wire.Auth{{Scheme: "digest", Auth: []byte("troupe-probe:none")}}
 	}
 	if port.isTLS {
-		// The server is not verified: the session has no rights, and only a warning depends on the answer.
+		// The server is not verified: the session has no rights, and gets no data.
 		settings := &tls.Config{InsecureSkipVerify: true, CipherSuites: trust.ClientSuites(), VerifyConnection: func(tls.ConnectionState) error {
 			offersTLS = true
 			return nil
 		}}
-		if t.certificate {
+		if t.Certificate {
 			if settings.Certificates, err = c.Secure.Stores().ForDialing().Key.Keys(); err != nil {
 				return false, err
 			}

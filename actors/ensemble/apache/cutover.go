@@ -69,6 +69,9 @@ func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 
 // obstacles returns why this server cannot take over now, apart from its lag.
 func (f *Follower) obstacles(reconfigure bool) []string {
+	if a := f.o.OldEnsemble.admission(); a.LacksAuth {
+		return []string{a.Finding}
+	}
 	if !f.serving || !f.hasOldLeader() {
 		return []string{"the leader of the old ensemble cannot be reached"}
 	}

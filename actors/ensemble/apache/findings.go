@@ -107,8 +107,8 @@ func (f *Follower) findings() findings {
 	if slices.ContainsFunc(old.servers, func(s membership.Server) bool { return isReservedID(s.ID, e.config) }) {
 		all.obstacles = append(all.obstacles, fmt.Sprintf("an old server has one of the ids from %d on that a live migration uses: migrate offline", firstReservedID))
 	}
-	if admission := e.admission(); admission.finding != "" {
-		all.risks = append(all.risks, admission.finding)
+	if admission := e.admission(); admission.Finding != "" && !admission.LacksAuth {
+		all.risks = append(all.risks, admission.Finding)
 	}
 	if voters := len(old.voters()); voters > len(e.servers) {
 		all.risks = append(all.risks, fmt.Sprintf("the old ensemble has %d voters, but 'follow' lists only %d: "+

@@ -49,13 +49,13 @@ func TestWeakestClient(t *testing.T) {
 		want   testClient
 		exists bool
 	}{
-		"no security":    {config.Secure{}, testClient{plaintext: true}, true},
+		"no security":    {config.Secure{}, testClient{Plaintext: true}, true},
 		"TLS":            {config.Secure{Port: 2281, Only: true}, testClient{}, true},
-		"mTLS":           {needsCertificate, testClient{certificate: true}, true},
+		"mTLS":           {needsCertificate, testClient{Certificate: true}, true},
 		"SASL":           {requires("sasl"), testClient{}, false},
-		"SASL or digest": {requires("sasl", "digest"), testClient{plaintext: true, digest: true}, true},
-		"SASL or ip":     {requires("sasl", "ip"), testClient{plaintext: true}, true},
-		"x509":           {requires("x509"), testClient{certificate: true}, true},
+		"SASL or digest": {requires("sasl", "digest"), testClient{Plaintext: true, Digest: true}, true},
+		"SASL or ip":     {requires("sasl", "ip"), testClient{Plaintext: true}, true},
+		"x509":           {requires("x509"), testClient{Certificate: true}, true},
 	} {
 		if got, exists := weakestClient(&config.Config{Secure: c.secure}); got != c.want || exists != c.exists {
 			t.Errorf("%s: %+v, %t; want %+v, %t", name, got, exists, c.want, c.exists)
@@ -63,15 +63,32 @@ func TestWeakestClient(t *testing.T) {
 	}
 }
 
-func TestAdmission_OutlastsTheOldClientPorts(t *testing.T) {
-	e := follow(new(config.Config), nil)
-	e.setAdmission(admission{finding: "anonymous clients", unauthenticated: true})
-	e.setAdmission(admission{unchecked: "all ports are closed"})
-	if e.admission().finding == "" || !e.Progress().AdmitsUnauthenticated {
-		t.Errorf("the finding is lost: %+v", e.admission())
-	}
-	e.setAdmission(admission{})
-	if e.admission().finding != "" || e.Progress().AdmitsUnauthenticated {
-		t.Errorf("the finding remains although an old server admits the client: %+v", e.admission())
+func TestAdmission_OutlastsTheOldClientPortsAndARestart(t *testing.T) {
+	admitted, closed := admission{}, admission{unchecked: "all ports are closed"}
+	sasl := admission{Finding: "SASL", LacksAuth: true}
+	certificate := admission{Finding: "a certificate", LacksAuth: true, foundOnlyTLS: true}
+	for name, c := range map[string]struct {
+		checks    []admission
+		lacksAuth bool
+	}{
+		"never checked":                 {checks: []admission{closed}},
+		"the ports are closed":          {checks: []admission{sasl, closed}, lacksAuth: true},
+		"the requirement is dropped":    {checks: []admission{sasl, admitted, closed}},
+		"the requirement is added":      {checks: []admission{admitted, sasl}, lacksAuth: true},
+		"only TLS from the start":       {checks: []admission{closed, certificate, certificate}, lacksAuth: true},
+		"the plaintext ports are first": {checks: []admission{admitted, closed, certificate, certificate}},
+	} {
+		cfg := &config.Config{DataDir: t.TempDir(), Follow: []string{"127.0.0.1:1"}}
+		var got admission
+		for _, checked := range c.checks {
+			got = follow(cfg, nil).recordAdmission(checked) // each in another process
+		}
+		if got.LacksAuth != c.lacksAuth {
+			t.Errorf("%s: got %+v, want LacksAuth = %t", name, got, c.lacksAuth)
+		}
+		cfg.Secure.Login.Required = []string{"digest"}
+		if got := follow(cfg, nil).recordAdmission(closed); got.LacksAuth {
+			t.Errorf("%s: got %+v, want no result for a server whose settings have changed", name, got)
+		}
 	}
 }

@@ -62,6 +62,8 @@ type Follower struct {
 	leaderlessFor           time.Duration      // how long clients have been served without a leader
 	retiredFor              time.Duration      // how long another new server has known of the cutover
 	peerObstacleFor         time.Duration      // how long another new server has been an obstacle to the cutover
+	sinceAdmissionCheck     time.Duration      // how long ago the check has begun that keeps this server from serving
+	acceptedConn            *leaderConn        // the last connection whose epoch has been accepted
 	sawLocalSession         bool
 	unreachableElectionPort string // a finding of checkElectionPorts
 	cutover
@@ -315,6 +317,16 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 		f.onRejoined(c)
 		return
 	}
+	f.onProbed(c)
+	f.acceptedConn = f.leaderConn
+	// Only the first check is awaited: a change of the old leader must not keep the clients waiting for another.
+	if isChecking := f.startAdmissionCheck(c); !isChecking || f.o.OldEnsemble.hasAdmission() {
+		f.serveIfAdmitted(c)
+	}
+}
+
+// serve begins to serve clients under the old leader.
+func (f *Follower) serve(c actor.Context) {
 	// The server may have reconnected as a voter before it served any client. Stop buffering requests, and drop the
 	// buffered ones: no session waits for a reply while the server is not serving.
 	if f.isVoter {
@@ -328,8 +340,6 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 		f.since = time.Now()
 		f.askToReconfigure(c)
 	}
-	f.onProbed(c)
-	f.startAdmissionCheck(c)
 	f.o.OldEnsemble.setPhase(peermsg.MigrationFollowing, f.learner.Epoch())
 	f.publishFindings(0)
 	f.o.SetRole(state.RoleObserver)

@@ -30,6 +30,7 @@ func (f *Follower) onHeartbeat(c actor.Context) (again bool) {
 		return f.serving && f.newRole == nil
 	}
 	f.leaveRetiredLeader(c, elapsed)
+	f.repeatRefusedAdmissionCheck(c, elapsed)
 	if !f.handoverRequested && f.result != nil && time.Now().After(f.deadline) {
 		f.failTakeover("the old ensemble was not ready to hand over in time; see the log, and try again")
 	}

@@ -41,15 +41,19 @@ type Migration struct {
 	old             oldMembership
 	lastAdmission   *admission // nil before the first check
 	expectedSchemes []string   // see apache.Learner.ExpectSchemes
+
+	recording         sync.Mutex // it is held during a write to disk, so no actor takes it
+	recordedAdmission *admission // nil if there is none
 }
 
 // NewMigration returns the state of a server that has not begun to follow an old ensemble.
 func NewMigration(o MigrationOptions) *Migration {
 	c := o.Config
 	return &Migration{config: c, state: o.State, events: o.Events, log: o.Log, client: o.Peers, peers: make(map[wire.ServerID]Peer),
-		preparation: loadPreparation(o),
-		dialer:      &dialer{config: c, log: o.Log, events: o.Events},
-		progress:    peermsg.Migration{Server: c.MyID, Phase: peermsg.MigrationNone, Members: memberSummary(c)}}
+		preparation:       loadPreparation(o),
+		recordedAdmission: loadAdmission(o),
+		dialer:            &dialer{config: c, log: o.Log, events: o.Events},
+		progress:          peermsg.Migration{Server: c.MyID, Phase: peermsg.MigrationNone, Members: memberSummary(c)}}
 }
 
 // memberSummary describes the voters and observers, on which the new servers must agree.

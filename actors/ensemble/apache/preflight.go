@@ -29,9 +29,6 @@ type Preflight struct {
 	Obstacles []string `json:"Obstacles"` // why the takeover would be refused
 	Warnings  []string `json:"Warnings"`
 	Notes     []string `json:"Notes"` // information that calls for no correction
-	// AdmitsUnauthenticated says that a new server admits clients from which the old servers require authentication. It is
-	// set only for a request without a method.
-	AdmitsUnauthenticated bool `json:"AdmitsUnauthenticated"`
 }
 
 // RequestPreflight asks a server to check the preconditions of a takeover, and changes nothing. A request without a
@@ -77,7 +74,6 @@ func (w *requestWatcher) pollPreflight(ctx context.Context) error {
 		w.awaitAdmissionChecks(ctx)
 	}
 	p := w.checkOtherServers(ctx, q)
-	p.AdmitsUnauthenticated = p.AdmitsUnauthenticated && !q.hasMethod()
 	own := make(chan Preflight, 1)
 	w.root.Send(w.follower, &dryRun{request: q, result: own})
 	select {
@@ -115,7 +111,7 @@ func (e *OldEnsemble) awaitAdmissionChecks(ctx context.Context) {
 
 // checkOtherServers checks the preconditions that need the network: the old client ports, and the other new servers.
 func (e *OldEnsemble) checkOtherServers(ctx context.Context, q TakeoverRequest) Preflight {
-	p := Preflight{RequestID: q.RequestID, AdmitsUnauthenticated: e.Progress().AdmitsUnauthenticated}
+	p := Preflight{RequestID: q.RequestID}
 	if err := verifyOldClientPortsClosed(ctx, e.config, e.oldMembership(), q.ClosedOldClientAddrs); err != nil {
 		p.Obstacles = append(p.Obstacles, err.Error())
 	}
@@ -130,11 +126,6 @@ func (e *OldEnsemble) checkOtherServers(ctx context.Context, q TakeoverRequest) 
 	for _, peer := range peers {
 		if e.awaitsItsTurn(peer) && (q.InPlace || !q.hasMethod()) { // "start it" is bad advice for a machine that is not prepared
 			continue
-		}
-		if peer.AdmitsUnauthenticated {
-			p.AdmitsUnauthenticated = true
-			p.Warnings = append(p.Warnings, fmt.Sprintf("the new server %d admits clients from which the old servers require authentication: "+
-				"run 'troupe status' there", peer.Line.ID))
 		}
 		if why := peer.obstacle(e.Progress()); why != "" {
 			p.Obstacles = append(p.Obstacles, why)

@@ -73,6 +73,8 @@ const (
 	OldEnsembleRetired
 	// TakeoverStalled says that the old leader has the membership of the cutover, whose transaction has not arrived.
 	TakeoverStalled
+	// TakeoverLacksAuth says that the old servers require authentication, and this one does not. The argument has the remedy.
+	TakeoverLacksAuth
 	// TakeoverAtRisk warns of what can stop or harm the cutover. The format argument has the causes and remedies.
 	TakeoverAtRisk
 	// TakeoverWeakerSecurity warns that the old ensemble has less security than is configured here. The format argument
@@ -285,7 +287,8 @@ var reasonTexts = [numKinds]reasonText{
 		"start the other new servers. If you have rolled back to the old ensemble, wait a minute"},
 	TakeoverStalled: {"takeover_stalled", "the old leader is handing over, and accepts no more writes",
 		"if all new servers still report this after a minute, stop the old servers, and see Force the cutover in 'troupe help live-migration'"},
-	TakeoverAtRisk: {"takeover_at_risk", "live migration: %v", ""},
+	TakeoverLacksAuth: {"takeover_lacks_auth", "this server serves no client, because it would forward writes that the old ensemble rejects: %v", ""},
+	TakeoverAtRisk:    {"takeover_at_risk", "live migration: %v", ""},
 	TakeoverWeakerSecurity: {"takeover_weaker_security", "the connection to the old ensemble uses %v",
 		"protect the old servers' quorum ports with a firewall, or enable the missing protection there and restart this server"},
 	TakeoverIncomplete: {"takeover_incomplete",

@@ -43,10 +43,10 @@ func (h *newServers) awaitDryRun(i int, succeeds bool, text string) (out string)
 	return out
 }
 
-// TestDryRun_ReportsAServerThatAdmitsClientsWhichTheOldOnesReject: the old server requires SASL by a JVM flag, and the
+// TestTakeover_ServerThatLacksTheOldOnesAuthenticationServesNobody: the old server requires SASL by a JVM flag, and the
 // operator has copied that to only one of the new servers. The old quorum port has portUnification=true and no
 // certificate, and the new servers have quorum TLS.
-func TestDryRun_ReportsAServerThatAdmitsClientsWhichTheOldOnesReject(t *testing.T) {
+func TestTakeover_ServerThatLacksTheOldOnesAuthenticationServesNobody(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := stoppedOldEnsemble(t, servertest.ApacheVersion, 1, nil, []string{saslProvider, "-Dzookeeper.sessionRequireClientSASLAuth=true"})
@@ -63,14 +63,20 @@ func TestDryRun_ReportsAServerThatAdmitsClientsWhichTheOldOnesReject(t *testing.
 	h.startWithoutWaiting(servers.Troupe, 0, 1)
 	h.awaitStatus(1, o.addresses(2)[0]+" requires clients to authenticate")
 	h.awaitDryRun(1, false, "sessionRequireClientSASLAuth")
-	h.awaitDryRun(0, false, "the new server 2 admits clients")
-	_, err := h.takeOver(1, "--reconfigure", "--dry-run")
-	require.NoError(t, err)
+	h.awaitDryRun(0, false, "the new server 2 lacks authentication")
+	for i := range 2 {
+		if out, err := h.takeOver(i, "--reconfigure"); err == nil || !strings.Contains(out, "nothing has changed") {
+			t.Fatalf("the cutover on server %d: %s, %v; want a refusal", i+1, out, err)
+		}
+	}
+	if log := h.sites[1].log(); strings.Contains(log, "takeover_following") {
+		t.Errorf("the server has served clients:\n%s", log)
+	}
 
 	h.kill(1)
 	h.sites[1].config = append(h.sites[1].config, required...)
 	h.startWithoutWaiting(servers.Troupe, 1)
-	if out := h.awaitDryRun(0, true, "plaintext instead of TLS"); strings.Contains(out, "admits") {
+	if out := h.awaitDryRun(0, true, "plaintext instead of TLS"); strings.Contains(out, "authenticat") {
 		t.Errorf("the finding remains after the correction: %s", out)
 	}
 }
@@ -109,7 +115,6 @@ func corruptingProxy(t *testing.T, address, text, replacement string) string {
 func TestTakeover_RefusedIfATreeDiffers(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	servertest.ExpectAlarms(t, "takeover_digest_mismatch")
 	o := newOldEnsemble(t, servertest.ApacheVersion, 1)
 	o.leader()
 	h := startNewServers(o, 2)

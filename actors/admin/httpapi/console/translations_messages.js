@@ -27,6 +27,7 @@ export const koreanMessages = {
   takeover_source_never_reached: '기존 앙상블의 리더에 연결할 수 없고, 이 서버는 아직 데이터를 복사하지 않았습니다: {0}. 기존 서버를 시작하고 follow 설정에 쿼럼 포트가 지정되어 있는지 확인하세요',
   takeover_source_refused: '기존 서버가 실행 중이지만 핸드셰이크에 실패합니다: {0}. 계속되면 이 서버의 쿼럼 TLS 또는 SASL 설정을 고치고 다시 시작하세요. troupe help live-migration의 Secured ensembles를 보세요',
   takeover_source_retired: '기존 앙상블이 새 앙상블에 인계했으므로 이 서버는 그 데이터를 복사하지 않습니다. 다른 새 서버를 시작하세요. 기존 앙상블로 롤백했다면 1분 기다리세요',
+  takeover_lacks_auth: '이 서버는 기존 앙상블이 거부하는 쓰기를 전달하게 되므로 클라이언트를 받지 않습니다: {0}',
   takeover_stalled: '기존 리더가 인계 중이어서 더 이상 쓰기를 받지 않습니다. 1분 뒤에도 모든 새 서버가 이렇게 보고하면 기존 서버를 중지하고 troupe help live-migration의 Force the cutover를 보세요',
   takeover_at_risk: '라이브 마이그레이션: {0}',
   takeover_weaker_security: '기존 앙상블과의 연결이 설정보다 약합니다({0}). 기존 서버의 쿼럼 포트를 방화벽으로 보호하거나, 그곳에서 빠진 보호 기능을 켜고 이 서버를 다시 시작하세요',

@@ -68,9 +68,7 @@ and starts another only if that has failed.
 
 --dry-run checks every precondition of the given method, or without a method
 those that all share, and changes nothing. It exits with status 0 if all hold.
-Without a method, it also fails if a new server admits clients from which the
-old servers require authentication. After a migration, it says whether this
-machine is finished.
+After a migration, it says whether this machine is finished.
 
 --finish ends a live or an offline migration on one machine, once its server has
 taken over. It stops and masks ZooKeeper's systemd unit, replaces ZooKeeper's
@@ -258,10 +256,7 @@ func (o takeoverOptions) reportDryRun(ctx context.Context, cfg *config.Config, o
 	case hasTakenOver(ctx, cfg):
 		return cmp.Or(inplace.CheckHasMigrated(ctx, cfg), errors.New("nothing to take over: this server's ensemble has already taken over"))
 	}
-	switch err := o.checkPreconditions(ctx, cfg, out); {
-	case errors.Is(err, errAdmitsUnauthenticated):
-		return err
-	case err != nil:
+	if err := o.checkPreconditions(ctx, cfg, out); err != nil {
 		return fmt.Errorf("a takeover would be refused: %w", err)
 	}
 	fmt.Fprintln(out, "The preconditions hold. Nothing has changed.")

@@ -15,11 +15,6 @@ import (
 	"troupe/cmd/troupe/cmdutil/output"
 )
 
-// errAdmitsUnauthenticated fails the dry run that precedes the move of the clients. It stops no takeover, since the operator
-// may want to drop the requirement.
-var errAdmitsUnauthenticated = errors.New("a new server admits clients that the old servers reject, and forwards their writes: " +
-	"correct its settings and restart it. If that is intended, go on: it does not stop a takeover")
-
 // checkPreconditions returns all reasons why the local server must not be asked to take over. It changes nothing.
 func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); err != nil {
@@ -70,9 +65,6 @@ func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Con
 	}
 	if len(obstacles) > 0 {
 		return errors.New(strings.Join(obstacles, ".\n  "))
-	}
-	if p.AdmitsUnauthenticated {
-		return errAdmitsUnauthenticated
 	}
 	return nil
 }
