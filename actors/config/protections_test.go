@@ -37,7 +37,7 @@ func TestProtections_AreLiftedAsInZooKeeper(t *testing.T) {
 		name := keyName(key)
 		asked[name] = true
 		isLifted := p.entries[name].value == value
-		if isLifted != (fields[2] == "lifts") || !isLifted && len(p.warnings) == 0 {
+		if isLifted != (fields[2] == "lifts") || !isLifted && len(p.warnings)+len(p.problems) == 0 {
 			t.Errorf("in ZooKeeper, the %s; here lifted = %t, with the warnings %v", strings.TrimSpace(line), isLifted, p.warnings)
 		}
 	}

@@ -240,17 +240,24 @@ func (c *invocation) storeLimit(at, key string, value int64) (quota, error) {
 	}
 	limits = quota{"count": -1, "bytes": -1, "countHardLimit": -1, "byteHardLimit": -1}
 	limits[key] = value
-	return limits, c.createMissing(at+"/"+limitsName, []byte(limits.String()))
+	if err := c.createMissing(at+"/"+limitsName, []byte(limits.String())); err != nil {
+		return nil, err
+	}
+	return limits, c.createUsage(at)
+}
+
+func (c *invocation) createUsage(at string) error {
+	return c.createMissing(at+"/"+statsName, []byte(quota{"count": 0, "bytes": 0}.String()))
 }
 
 // ensureUsage returns the usage of the quota that is stored below the path at. It creates the znode with the usage if that is
-// missing, also for an old quota, which the server does not enforce without it.
+// missing, as after an interrupted setquota: the server enforces no quota without it.
 func (c *invocation) ensureUsage(at string) (quota, error) {
 	path := at + "/" + statsName
 	if used, err := readQuota(c, path); !errors.Is(err, wire.NoNode) {
 		return used, err
 	}
-	if err := c.createMissing(path, []byte(quota{"count": 0, "bytes": 0}.String())); err != nil {
+	if err := c.createUsage(at); err != nil {
 		return nil, err
 	}
 	return readQuota(c, path) // the server has counted the subtree
