@@ -65,7 +65,7 @@ func TestTakeover_ServerThatLacksTheOldOnesAuthenticationServesNobody(t *testing
 	h.awaitDryRun(1, false, "sessionRequireClientSASLAuth")
 	h.awaitDryRun(0, false, "the new server 2 lacks authentication")
 	for i := range 2 {
-		if out, err := h.takeOver(i, "--reconfigure"); err == nil || !strings.Contains(out, "nothing has changed") {
+		if out, err := h.takeOver(i, "--reconfigure"); err == nil || !strings.Contains(out, "authenticat") {
 			t.Fatalf("the cutover on server %d: %s, %v; want a refusal", i+1, out, err)
 		}
 	}

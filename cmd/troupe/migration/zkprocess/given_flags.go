@@ -24,6 +24,7 @@ var (
 		`-(server|client|d64|showversion|noverify|esa|dsa|(enable|disable)systemassertions)$|-(ea|da|verbose|(enable|disable)assertions)(:|$))`)
 	// swallowedFlag matches a flag inside a word, as after quotation marks around several flags, or with a comma between them.
 	swallowedFlag = regexp.MustCompile(`(?s).-D(zookeeper|java\.security|jute)\.|\s-D`)
+	laterWord     = regexp.MustCompile(`\s[-@]\S`)
 	variable      = regexp.MustCompile(`^-D[^=]*=\$\{?\w+\}?$`)
 )
 
@@ -33,8 +34,12 @@ var flagsWithArgument = []string{"-cp", "-classpath", "--class-path", "-p", "--m
 
 // ParseFlags returns the flags in an operator's text, and in the files that it names as Java does, by @FILE. It refuses
 // any word that is no JVM flag.
-func ParseFlags(text string) ([]string, error) {
-	flags, err := parseGiven("--jvm-flags", []byte(text), []string{"@", vmOptionsFile})
+func ParseFlags(text string) (flags []string, err error) {
+	if path, isFile := strings.CutPrefix(text, "@"); isFile && !laterWord.MatchString(path) { // the path may have spaces
+		flags, err = readGiven(path, []string{vmOptionsFile})
+	} else {
+		flags, err = parseGiven("--jvm-flags", []byte(text), []string{"@", vmOptionsFile})
+	}
 	if err == nil && len(flags) == 0 {
 		err = errors.New("--jvm-flags has no flag: if ZooKeeper had none, write '--jvm-flags none'")
 	}

@@ -18,9 +18,9 @@ const (
 )
 
 func parseFile(t testing.TB, content string) ([]string, error) {
-	path := filepath.Join(t.TempDir(), "flags")
+	path := filepath.Join(t.TempDir(), "my flags - copy")
 	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-	return ParseFlags("'@" + path + "'")
+	return ParseFlags("@" + path)
 }
 
 func TestParseFlags_ReadsTheFileHoweverItWasSaved(t *testing.T) {
