@@ -28,7 +28,7 @@ case_credentials_of_earlier_release() {
 
 case_data_in_another_volume() {
 	local top=/var/lib/zookeeper
-	start -v "$PWD/volume:$top" -e ZOO_DATA_DIR=$top/data -e ZOO_DATA_LOG_DIR=$top/log "$IMAGE"
+	start -v "$PWD/volume:$top" -e ZOO_DATA_DIR=$top/data -e ZOO_DATA_LOG_DIR=$top/data "$IMAGE"
 	start "$IMAGE"
 }
 
