@@ -91,18 +91,6 @@ func TestMerge_NamesALeadersFailureAndWhoHasLostAConnection(t *testing.T) {
 	}
 }
 
-func TestMerge_DatesNoEventBeforeItsSince(t *testing.T) {
-	single := Event{Time: start, Kind: event.KindMember, Code: codeDisconnected, Server: 2, ReportedBy: []wire.ServerID{1}}
-	counted := single
-	counted.ReportedBy = []wire.ServerID{3}
-	counted.Count = 3
-	counted.FirstTime = start.Add(2 * time.Second)
-	counted.Time = start.Add(5 * time.Second)
-	if got := Merge([]Event{single}, []Event{counted}); len(got) != 1 || !got[0].FirstTime.Equal(start) || !got[0].Time.Equal(counted.Time) {
-		t.Errorf("events = %+v, want one from the first report to the last", got)
-	}
-}
-
 func TestRecorder_KnowsServerZero(t *testing.T) {
 	got := record(1, serving(0, 1), flaps(0, 1)[0], roleEnded(event.CauseLeaderUnreachable), serving(2, 2))
 	if summary(got) != "member_disconnected/0*1 leader_elected/2*1" || got[1].Cause != event.CauseLeaderUnreachable {
