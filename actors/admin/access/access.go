@@ -104,8 +104,6 @@ type Rules struct {
 	CertificateRequired bool
 	// SuperUsersOnly reports whether no ACL makes a user an administrator.
 	SuperUsersOnly bool
-	// LeftToRootACL are the rights to which SuperUsersOnly does not apply.
-	LeftToRootACL []Right
 	// SuperUserSchemes are the schemes in which super users are configured.
 	SuperUserSchemes []string
 	// HasGrants reports whether clients are confined to subtrees. ACLs then say nothing about who may see a znode.
@@ -154,7 +152,7 @@ func (r Rules) SuperUser() string {
 
 // Exclusion returns why the configuration keeps a caller from a right that is not public, or "" if that is left to ACLs.
 func (r Rules) Exclusion(c Caller, right Right) (why string) {
-	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() && !slices.Contains(r.LeftToRootACL, right) {
+	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() {
 		return "Not authorized: with admin.superUsersOnly=true, this command needs " + r.SuperUser()
 	}
 	return r.AdmissionRefusal(c)

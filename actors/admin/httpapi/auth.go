@@ -105,7 +105,6 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		RequiredSchemes:     c.Secure.Login.Required,
 		CertificateRequired: c.RequiresClientCertificate(),
 		SuperUsersOnly:      c.Admin.SuperUsersOnly,
-		LeftToRootACL:       leftToRootACL(c.WithCurrentCredentials(), d),
 		SuperUserSchemes:    c.WithCurrentCredentials().SuperUserSchemes(),
 		HasGrants:           c.Grants != nil,
 		SkipACL:             d.SkipACL,

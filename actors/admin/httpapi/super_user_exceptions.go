@@ -3,23 +3,10 @@ package httpapi
 import (
 	"context"
 	"net/http"
-
-	"troupe/actors/admin/access"
-	"troupe/actors/config"
-	"troupe/actors/data/tree/responder"
 )
 
 // The default of admin.superUsersOnly has exceptions, in which the root's ACL decides. They are uses that need no super
 // user, and whose callers gain nothing. An explicit admin.superUsersOnly=true has none.
-
-// leftToRootACL lets the console of a developer's server end sessions. Nobody could log in to it as a super user, and only
-// the users of this machine reach it.
-func leftToRootACL(c *config.Config, d *responder.TreeStats) []access.Right {
-	if c.Admin.SuperUsersOnlyIsSet || c.ExposesAdminPort() || c.HasUsers() || d.HasPrivateZnodes {
-		return nil
-	}
-	return []access.Right{access.RightEndSession}
-}
 
 type otherWayKey struct{}
 

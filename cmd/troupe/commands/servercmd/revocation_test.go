@@ -114,17 +114,17 @@ func TestDefaults_ShowAnOutsiderNothingAndNeedNoStepOnTheServer(t *testing.T) {
 	}
 }
 
-func TestDefaults_TheConsoleOfAServerWithoutUsersEndsSessions(t *testing.T) {
+func TestDefaults_NoAnonymousCallerEndsASession(t *testing.T) {
 	t.Parallel()
-	for setting, want := range map[string]int{"maxCnxns=0": 200, "admin.superUsersOnly=true": 403, cmdtest.SuperDigest: 403} {
+	for setting, want := range map[string]int{"maxCnxns=0": 403, "admin.superUsersOnly=false": 200, cmdtest.SuperDigest: 403} {
 		port := cmdtest.AdminPort(t)
 		s := cmdtest.Foreground(t, port, setting)
 		c := cmdtest.Dial(t, client.Options{Servers: []string{s.Addr}})
 		if status, answer := cmdtest.Ask(t, port, "POST", "end_session?session="+c.SessionID().String(), "ip", ""); status != want {
 			t.Errorf("%s: end_session gives %d %s, want %d", setting, status, answer, want)
 		}
-		if status, _ := cmdtest.Ask(t, port, "GET", "snapshot", "ip", ""); status != 403 {
-			t.Errorf("%s: an anonymous snapshot has status %d, want 403", setting, status)
+		if status, _ := cmdtest.Ask(t, port, "GET", "snapshot", "ip", ""); status != want {
+			t.Errorf("%s: an anonymous snapshot has status %d, want %d", setting, status, want)
 		}
 	}
 }
