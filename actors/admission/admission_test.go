@@ -195,8 +195,8 @@ func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
 	table, rnd := PathUsageTable{}, rand.New(rand.NewPCG(1, 1))
 	for i := range 20_000 {
 		table.Add(PathUsage{Path: []string{"/app/hot", fmt.Sprint("/jobs/queue/", rnd.Int())}[i%2], Requests: 1})
-		if len(table) > maxPaths {
-			table.CollapseToMaxRows(maxPaths / 4)
+		if len(table) > 4*maxServerPaths {
+			table.CollapseToMaxRows(maxServerPaths)
 		}
 	}
 	table.CollapseToMaxRows(10)

@@ -28,6 +28,7 @@ type client struct {
 	failures atomic.Int64 // the source of counters[counterFailures]
 	counters [numCounters]float64
 	rates    [numCounters]movingRate
+	paths    pathRates
 
 	held     ResourceUsage      // resources held by the client's connections and detached sessions
 	detached []detachedSessions // sessions without a connection, in order of expiry
@@ -90,6 +91,7 @@ func (cl *client) updateRates(elapsed time.Duration) {
 	for i := range cl.rates {
 		cl.rates[i].update(cl.counters[i], elapsed)
 	}
+	cl.paths.rotate(elapsed, maxClientPaths)
 }
 
 // isIdle reports whether the client is idle and its state can be discarded. A client whose token bucket is in debt

@@ -306,6 +306,6 @@ func (c *Controller) tick(now time.Duration) {
 		}
 	}
 	t.Clients = int64(len(c.clients))
-	c.paths.rotate(elapsed)
+	c.paths.tick(elapsed)
 	c.tickMemory(now)
 }

@@ -5,18 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"troupe/cluster/fair"
-	"troupe/wire"
 )
 
-const (
-	maxPaths         = 1024 // maximum number of rows in the table
-	maxPathLength    = 512  // a longer path is attributed to an ancestor
-	samplesPerSecond = 1000 // under load, only a random sample of about this size is recorded
-)
+// maxPathLength bounds a row: a longer path is attributed to an ancestor.
+const maxPathLength = 512
 
 // PathUsage is the load on a path. If Subtree is set, it is the load on all paths below Path that have no row of their
 // own. The JSON names are part of the admin API.
@@ -27,6 +21,8 @@ type PathUsage struct {
 	Bytes           float64 `json:"bytes_per_second"`
 	MeanOutstanding float64 `json:"wait_seconds_per_second"` // the average number of requests that await their reply
 	Watches         float64 `json:"watches"`
+
+	samples float64 // how many recent samples the rates rest on
 }
 
 // Cost returns the load in cost units per second.
@@ -35,6 +31,7 @@ func (u PathUsage) Cost() float64 { return u.Requests + u.Bytes/fair.UnitBytes }
 // Add adds the rates and counts of v to u.
 func (u *PathUsage) Add(v PathUsage) {
 	u.Requests, u.Bytes, u.MeanOutstanding, u.Watches = u.Requests+v.Requests, u.Bytes+v.Bytes, u.MeanOutstanding+v.MeanOutstanding, u.Watches+v.Watches
+	u.samples += v.samples
 }
 
 type pathKey struct {
@@ -105,65 +102,4 @@ func (t PathUsageTable) Rows() []PathUsage {
 		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(b.Watches, a.Watches), cmp.Compare(a.Path, b.Path))
 	})
 	return rows
-}
-
-// pathSampler estimates per-path request rates from a sample of the requests.
-type pathSampler struct {
-	skip            atomic.Int64   // one request in skip+1 is sampled
-	samples         int            // samples taken since the rates were last updated or the sampling rate changed
-	currentInterval PathUsageTable // load by path since the rates were last updated
-	rates           PathUsageTable
-}
-
-// PathSamplingInterval returns the sampling interval: one in this many requests should be passed to RecordPath.
-func (c *Controller) PathSamplingInterval() int { return int(c.paths.skip.Load()) + 1 }
-
-// RecordPath records a sampled request that stands for stride requests.
-func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Duration) {
-	if !wire.ValidKeeperPath(path) {
-		path = "/"
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s, n := &c.paths, float64(stride)
-	if s.currentInterval == nil {
-		s.currentInterval = PathUsageTable{}
-	}
-	s.currentInterval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), MeanOutstanding: n * latency.Seconds()})
-	if len(s.currentInterval) > maxPaths {
-		s.currentInterval.CollapseToMaxRows(maxPaths / 4)
-	}
-	s.samples++
-	if s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
-		s.skip.Store(8*s.skip.Load() + 7)
-		s.samples = 0
-	}
-}
-
-func (s *pathSampler) rotate(elapsed time.Duration) {
-	const negligible = 0.01 // requests per second
-	next, perSecond := PathUsageTable{}, 0.0
-	scaled := func(t PathUsageTable, f float64) {
-		for _, u := range t {
-			u.Requests, u.Bytes, u.MeanOutstanding = f*u.Requests, f*u.Bytes, f*u.MeanOutstanding
-			if u.Requests >= negligible {
-				next.Add(u)
-			}
-		}
-	}
-	scaled(s.rates, 1-rateSmoothing)
-	scaled(s.currentInterval, rateSmoothing/elapsed.Seconds())
-	for _, u := range s.currentInterval {
-		perSecond += u.Requests / elapsed.Seconds()
-	}
-	next.CollapseToMaxRows(maxPaths / 4)
-	s.rates, s.currentInterval, s.samples = next, nil, 0
-	s.skip.Store(int64(perSecond / samplesPerSecond))
-}
-
-// Paths returns the estimated rates of the busiest paths.
-func (c *Controller) Paths() []PathUsage {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.paths.rates.Rows()
 }

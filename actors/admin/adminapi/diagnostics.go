@@ -57,4 +57,6 @@ type Top struct {
 	Clients     []admission.ClientUsage `json:"clients"`
 	Paths       []admission.PathUsage   `json:"paths"`
 	LargeZnodes []znode.LargeZnode      `json:"large_znodes"`
+	// PathsOf is the client to whose requests Paths is restricted. Release 0.14.0 ignores the URL parameter, and lacks this field.
+	PathsOf string `json:"paths_of,omitempty"`
 }

@@ -98,6 +98,24 @@ func TestAccess_UserNamesNeedTheRightToEndSessions(t *testing.T) {
 	}
 }
 
+func TestAccess_PathsOfAUserNeedTheRightToSeeNames(t *testing.T) {
+	f := newProtectedServer(t)
+	f.closeRoot()
+	for _, c := range []struct {
+		query, auth string
+		want        int
+	}{
+		{query: "scope=server&paths_of=sasl:alice", auth: "sasl ann:a", want: http.StatusOK},
+		{query: "scope=server&paths_of=sasl:alice", auth: "sasl bob:b", want: http.StatusForbidden},
+		{query: "scope=server&paths_of=192.0.2.7", auth: "sasl bob:b", want: http.StatusOK},
+		{query: "paths_of=192.0.2.7", auth: "sasl ann:a", want: http.StatusBadRequest},
+	} {
+		if w := f.send("GET /commands/top?"+c.query, authorization(c.auth)); w.Code != c.want {
+			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
+		}
+	}
+}
+
 // An address that may read every znode is still no authenticated user.
 func TestAccess_EventsNameNoUserToAnAddress(t *testing.T) {
 	f := fakeServerIn(t, "an event")

@@ -71,6 +71,9 @@ func (s *commandService) top(q *commandRequest) (*adminapi.Top, error) {
 	if err != nil {
 		return nil, err
 	}
+	if name := q.URL.Query().Get("paths_of"); name != "" {
+		return s.topPathsOf(q, c, name, limit)
+	}
 	var members []memberUsage
 	switch r := s.o.Info.Health(); q.URL.Query().Get("scope") {
 	case "", "ensemble":
@@ -86,18 +89,49 @@ func (s *commandService) top(q *commandRequest) (*adminapi.Top, error) {
 		servers[i] = m.MemberResult
 		clients, paths = append(clients, m.usage.Clients...), append(paths, m.usage.Paths...)
 	}
-	paths, err = s.topPaths(q, c, paths, limit)
+	sample, err := c.SampleWatches(pathNames(paths), treeTimeout)
 	if err != nil {
 		return nil, err
 	}
+	for path, n := range sample.Watches {
+		paths = append(paths, admission.PathUsage{Path: path, Watches: float64(n)})
+	}
+	paths = s.topPaths(q, paths, sample.RestrictiveACLs, limit)
 	if !s.canSeeUserNames(q) {
 		for i := range clients {
-			if !isAddress(clients[i].Client) && clients[i].Client != fair.Backup.String() {
+			if isUser(clients[i].Client) {
 				clients[i].Client = hiddenUsers
 			}
 		}
 	}
 	return &adminapi.Top{Servers: servers, Clients: admission.TopClients(clients, limit), Paths: paths, LargeZnodes: s.largeZnodes(q)}, nil
+}
+
+func isUser(client string) bool { return !isAddress(client) && client != fair.Backup.String() }
+
+// topPathsOf lists the paths that one client requests most from this server.
+func (s *commandService) topPathsOf(q *commandRequest, c monitor.ClientControl, client string, limit int) (*adminapi.Top, error) {
+	switch {
+	case q.URL.Query().Get("scope") != "server":
+		return nil, refusal(http.StatusBadRequest, "the URL parameter paths_of needs scope=server")
+	case isUser(client) && !s.canSeeUserNames(q):
+		return nil, refusal(http.StatusForbidden, "Not authorized to select paths by user")
+	}
+	paths := c.Admission().PathsOf(client)
+	sample, err := c.SampleWatches(pathNames(paths), treeTimeout)
+	if err != nil {
+		return nil, err
+	}
+	return &adminapi.Top{Servers: []adminapi.MemberResult{{ID: s.ownID()}}, Clients: []admission.ClientUsage{}, LargeZnodes: []znode.LargeZnode{},
+		Paths: s.topPaths(q, paths, sample.RestrictiveACLs, limit), PathsOf: client}, nil
+}
+
+func pathNames(rows []admission.PathUsage) []string {
+	names := make([]string, len(rows))
+	for i := range rows {
+		names[i] = rows[i].Path
+	}
+	return names
 }
 
 // largeZnodes returns the znodes that are nearest to jute.maxbuffer, without the paths that ACLs hide from the caller.
@@ -112,23 +146,12 @@ func (s *commandService) largeZnodes(q *commandRequest) []znode.LargeZnode {
 	return rows
 }
 
-// topPaths merges the members' per-path load with this server's watch counts, and returns the busiest paths. Paths that
-// ACLs hide from the caller are summed into one row. All servers have the same ACLs, so this server can check them all.
-func (s *commandService) topPaths(q *commandRequest, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
-	names := make([]string, len(rows))
-	for i := range rows {
-		names[i] = rows[i].Path
-	}
-	sample, err := c.SampleWatches(names, treeTimeout)
-	if err != nil {
-		return nil, err
-	}
-	for path, n := range sample.Watches {
-		rows = append(rows, admission.PathUsage{Path: path, Watches: float64(n)})
-	}
+// topPaths merges rows, and returns the busiest paths. Paths that ACLs hide from the caller are summed into one row. All
+// servers have the same ACLs, so this server can check them all.
+func (s *commandService) topPaths(q *commandRequest, rows []admission.PathUsage, restrictiveACLs map[string][][]wire.ACL, limit int) []admission.PathUsage {
 	rules, table, hidden := s.accessRules(q.tree, ""), admission.PathUsageTable{}, admission.PathUsage{Path: hiddenPaths}
 	for _, u := range rows {
-		if rules.CanSeePath(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidKeeperPath(u.Path) || !q.tree.HasPrivateZnodes) {
+		if rules.CanSeePath(q.caller, restrictiveACLs[u.Path]) && (wire.ValidKeeperPath(u.Path) || !q.tree.HasPrivateZnodes) {
 			table.Add(u)
 		} else {
 			hidden.Add(u)
@@ -138,5 +161,5 @@ func (s *commandService) topPaths(q *commandRequest, c monitor.ClientControl, ro
 	if hidden.Requests > 0 || hidden.Watches > 0 {
 		table.Add(hidden)
 	}
-	return table.Rows(), nil
+	return table.Rows()
 }

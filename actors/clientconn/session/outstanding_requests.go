@@ -124,7 +124,7 @@ func (s *Session) markReplied(m *responder.Deliver, n int, done []admission.Gran
 		updates := (g.unansweredWrites*k + g.unanswered - 1) / g.unanswered
 		s.observeLatency(now, g.arrivedAt, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
-			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.arrivedAt))
+			s.window.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.arrivedAt))
 		}
 		if g.grants[1] != (admission.Grant{}) && isErrorReply(nthReply(m.Replies, all-n)) { // after a large write has failed, the next one gets a dry run again
 			s.skipsDryRun = false
