@@ -231,16 +231,20 @@ func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
 	replyJSON(w, http.StatusOK, orderedObject{{"user", nil}})
 }
 
-// showNode responds with a znode as the admin command "znode" does, and adds the user's permissions on that znode.
+// showNode responds with a znode as the admin command "znode" does, and adds the user's permissions on that znode, and
+// the ACL that a new child would get.
 func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	reply, may, err := s.describeZnode(&commandRequest{Request: r, caller: c})
+	reply, found, err := s.describeZnode(&commandRequest{Request: r, caller: c})
 	if err != nil {
 		replyJSON(w, errorStatus(err), orderedObject{{"error", err.Error()}})
 		return
 	}
 	o := replyFields(reply)
-	if may != 0 && s.missingSchemes(c) == nil {
-		o.put("may", permissionNames(may))
+	if found.Permissions != 0 && s.missingSchemes(c) == nil {
+		o.put("may", permissionNames(found.Permissions))
+	}
+	if acl := inheritedACL(found, c.IDs); len(acl) > 0 && found.Permissions&wire.PermCreate != 0 {
+		o.put("child_acl", showACL(acl, wire.PermAdmin))
 	}
 	replyJSON(w, http.StatusOK, o)
 }

@@ -19,8 +19,9 @@ const (
 	// chunkNodes is how many znodes the tree actor measures per message, which takes a few hundred microseconds. After
 	// each chunk, the scan sleeps for pauseFactor times as long as the chunk took.
 	chunkNodes, pauseFactor = 2000, 4
-	// sizesTTL is how long subtree sizes are cached.
-	sizesTTL = time.Minute
+	// Subtree sizes are cached ttlFactor times as long as their scan took, within these limits. So a small tree is followed
+	// closely, and an open page costs a large one little.
+	ttlFactor, minSizesTTL, maxSizesTTL = 50, 3 * time.Second, time.Minute
 	// A scan tracks at most maxSubtrees subtrees, down to maxDepth levels. The largest maxListed are shown,
 	// and the maxPopulous with the most znodes, which fill the memory even without data.
 	maxSubtrees, maxDepth, maxListed, maxPopulous = 50000, 6, znode.MaxLargestLeaves, 10
@@ -50,12 +51,13 @@ func newSizeScanner(measure measureFunc) *sizeScanner {
 // subtreeSizes is the result of a scan.
 type subtreeSizes struct {
 	measuredAt    time.Time
+	ttl           time.Duration
 	sizes         map[string]znode.SubtreeSize // total size by subtree root
 	completeDepth int                          // the depth down to which sizes is complete
 	leaves        map[string]int64             // the largest values of znodes without children
 }
 
-// subtrees returns the cached subtree sizes. If they are older than sizesTTL, it waits for a scan, until that has run for
+// subtrees returns the cached subtree sizes. If they have expired, it waits for a scan, until that has run for
 // treeTimeout. The result is nil if no scan has finished yet.
 func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	result, ended := s.query.Run(treeTimeout)
@@ -67,7 +69,7 @@ func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 
 func (s *sizeScanner) scanIfStale() sizeScan {
 	last := s.query.Latest().sizes
-	if last != nil && time.Since(last.measuredAt) < sizesTTL {
+	if last != nil && time.Since(last.measuredAt) < last.ttl {
 		return sizeScan{sizes: last}
 	}
 	found, err := s.scan()
@@ -77,6 +79,7 @@ func (s *sizeScanner) scanIfStale() sizeScan {
 // scan measures the whole tree.
 func (s *sizeScanner) scan() (*subtreeSizes, error) {
 	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), completeDepth: maxDepth, leaves: make(map[string]int64)}
+	scanBegan := time.Now()
 	for from := uint32(0); ; {
 		began := time.Now()
 		p, err := s.measure(from, chunkNodes, treeTimeout)
@@ -98,6 +101,7 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 		v.sizes[path] = znode.SubtreeSize{Nodes: 1, Bytes: bytes}
 	}
 	v.measuredAt = time.Now()
+	v.ttl = min(max(ttlFactor*v.measuredAt.Sub(scanBegan), minSizesTTL), maxSizesTTL)
 	return v, nil
 }
 

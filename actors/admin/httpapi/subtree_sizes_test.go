@@ -29,3 +29,25 @@ func TestSizeScanner_ReportsFailureToAllWaiters(t *testing.T) {
 		callers.Wait()
 	})
 }
+
+func TestSizeScanner_ScansALargeTreeLessOften(t *testing.T) {
+	for took, want := range map[time.Duration]int{time.Millisecond: 24, 2 * time.Second: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			scans := 0
+			s := newSizeScanner(func(uint32, int, time.Duration) (*responder.SubtreeSizes, error) {
+				scans++
+				time.Sleep(took)
+				return new(responder.SubtreeSizes), nil
+			})
+			for range 24 {
+				if _, err := s.subtrees(); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(5 * time.Second)
+			}
+			if scans != want {
+				t.Errorf("a scan that takes %v runs %d times in two minutes, want %d", took, scans, want)
+			}
+		})
+	}
+}

@@ -76,7 +76,21 @@ func (s *commandService) dump(q *commandRequest, o *orderedObject) {
 		ends.put(strconv.FormatInt(end, 10), sessionIDNumbers(at[end]))
 	}
 	o.put("expiry_time_to_session_ids", ends)
-	o.put("session_id_to_ephemeral_paths", visiblePathsBySession(q.tree.SessionEphemerals, s.visiblePaths(q)))
+	sees := s.visiblePaths(q)
+	o.put("session_id_to_ephemeral_paths", visiblePathsBySession(q.tree.SessionEphemerals, sees))
+	if hidden := hiddenCountsBySession(q.tree.SessionEphemerals, sees); len(hidden) > 0 {
+		o.put("session_id_to_hidden_ephemerals", hidden)
+	}
+}
+
+// hiddenCountsBySession returns how many paths visiblePathsBySession leaves out for each session.
+func hiddenCountsBySession(paths map[wire.SessionID][]string, sees func(path string) bool) (all orderedObject) {
+	for _, id := range slices.Sorted(maps.Keys(paths)) {
+		if hidden := unique(slices.DeleteFunc(slices.Clone(paths[id]), sees)); len(hidden) > 0 {
+			all.put(strconv.FormatInt(int64(id), 10), int64(len(hidden)))
+		}
+	}
+	return all
 }
 
 func (s *commandService) hash(q *commandRequest, o *orderedObject) {

@@ -60,21 +60,21 @@ func (s *commandService) znode(q *commandRequest) (*adminapi.Znode, error) {
 }
 
 // describeZnode returns the znode in the URL parameter "path", with the page of its children that the parameters filter,
-// offset and limit select, and the caller's permissions on that znode.
-func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, error) {
+// offset and limit select, and what the tree has reported of that znode.
+func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, *responder.InspectResult, error) {
 	params := q.URL.Query()
 	path := params.Get("path")
 	offset, badOffset := strconv.Atoi(cmp.Or(params.Get("offset"), "0"))
 	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), strconv.Itoa(maxChildren)))
 	switch {
 	case !wire.ValidKeeperPath(path):
-		return nil, 0, errInvalidPath
+		return nil, nil, errInvalidPath
 	case badOffset != nil || badLimit != nil || offset < 0 || limit < 1 || limit > maxChildren:
-		return nil, 0, refusal(http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
+		return nil, nil, refusal(http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
 	}
 	found, names, err := s.readWithSortedChildren(q, path)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	matching := filterNames(names, params.Get("filter"))
 	if offset >= len(matching) { // the page is gone, so show the last one
@@ -84,12 +84,12 @@ func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, 
 	tree := s.o.Info.ServerControl().(treeInspector) // it has just answered
 	holders, err := lockHolders(callersTree{tree, q.caller.IDs}, path, names)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	described := holders[:min(len(holders), maxDescribedHolders)]
 	summaries, err := s.inspectZnode(q, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, described)})
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 	reply := &adminapi.Znode{
 		Path:         path,
@@ -106,7 +106,7 @@ func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, 
 	if len(reply.Holders) > 0 {
 		reply.Holder = reply.Holders[0]
 	}
-	return reply, found.Permissions, nil
+	return reply, found, nil
 }
 
 func filterNames(names []string, filter string) (matching []string) {

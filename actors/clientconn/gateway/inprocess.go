@@ -20,6 +20,10 @@ type InProcessConn struct {
 // RemoteAddr implements net.Conn.
 func (c *InProcessConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.ClientAddr) }
 
+// MaxFrameBytes leaves room for a check that repeats a request's path. The console adds one to each edit, and applies the
+// configured limit to the edit alone.
+func (*InProcessConn) MaxFrameBytes(configured int) int { return 2*configured + 256 }
+
 // onAcceptInProcess accepts an in-process connection, subject to the usual connection limits.
 func (g *Gateway) onAcceptInProcess(c actor.Context, m *AcceptInProcess) {
 	evict, refusal := g.limits.admit(m.Conn.ClientAddr.Addr())

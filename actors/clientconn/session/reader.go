@@ -65,6 +65,9 @@ func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
 	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrameBytes, connectTimeout: o.ConnectTimeout, size: initialBuffer}
 	r.attemptFunc = r.readOnce
 	r.stats, r.linearizable, r.claimSlot = o.Stats, o.LinearizableReads, o.ClaimSlot
+	if c, hasOwnLimit := o.Conn.(interface{ MaxFrameBytes(configured int) int }); hasOwnLimit {
+		r.maxFrame = c.MaxFrameBytes(o.MaxFrameBytes)
+	}
 	socket := o.Conn
 	if s, ok := o.Conn.(*tlsserver.Conn); ok {
 		r.tlsConn, socket = s, s.Socket()

@@ -21,17 +21,49 @@ import (
 	"troupe/wire/recipe"
 )
 
-// TestConsole_ShowsLastKnownStateWhenPartitioned: the web console of a partitioned server shows that there is no
-// leader, and the members' last known state.
-func TestConsole_ShowsLastKnownStateWhenPartitioned(t *testing.T) {
+// The leader survives, so its last report dates from after the loss of its follower.
+func TestConsole_ClaimsNothingAboutMembersDuringAnOutage(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	all := start(t, 2, func(c *config.Config) { c.ReadOnlyMode = true })
 	b := browse(t, "en")
-	b.open(all[1].commands + "/console/")
+	b.screen(1280, 800, false)
+	leader := awaitMode(t, all, state.RoleLeader)
+	b.open(leader.commands + "/console/")
 	b.await("document.querySelectorAll('#servers li').length === 2 && document.querySelectorAll('#servers .good').length === 1")
-	all[0].Stop()
-	b.await("document.getElementById('role').textContent.startsWith('Partitioned')")
-	b.await("document.getElementById('servers-note').textContent.startsWith('There is no leader. Last known state, as of ')")
+	b.awaitText("#checks", "up to date")
+	b.watchForContradictions()
+	all[1-slices.Index(all, leader)].Stop()
+	b.awaitText("#role", "Partitioned")
+	b.awaitText("#servers", "was the leader")
+	b.picture("partitioned")
+	for page, part := range map[string]string{"load": "#largest td", "tree": "#metadata dd", "sessions": "#expiries-missing p"} {
+		b.run(fmt.Sprintf("location.hash = %q", page))
+		b.awaitElement("#outage")
+		b.awaitElement(part)
+		b.picture("partitioned-" + page)
+	}
+	b.expectNoContradiction()
+}
+
+// watchForContradictions checks the page after each of its changes.
+func (b *browser) watchForContradictions() {
+	b.run(`window.contradictions = new Set();
+	new MutationObserver(() => {
+		const text = document.body.innerText;
+		const isShown = (selector) => [...document.querySelectorAll(selector)].some((e) => e.checkVisibility());
+		for (const [a, b] of [[/Outage:|Partitioned|does not serve|no quorum/, /Healthy|Degraded|is healthy|is degraded/],
+			[/Outage:|Partitioned/, /up to date|was not connected|✓ has a leader/], [/Healthy/, /is degraded|not connected|does not answer/]]) {
+			if (a.test(text) && b.test(text)) contradictions.add(text.match(a) + ' and ' + text.match(b));
+		}
+		if (/cannot be (shown|listed|read) without/.test(text) && isShown('#cards, #sessions-list, #panes')) contradictions.add('a table that cannot be shown');
+	}).observe(document.body, { subtree: true, childList: true, attributes: true })`)
+}
+
+func (b *browser) expectNoContradiction() {
+	b.t.Helper()
+	if seen := b.run("[...contradictions].join('; ')"); seen != "" {
+		b.t.Errorf("the page has shown %s", seen)
+	}
 }
 
 // TestConsole_ShowsHealthAndLinksToOtherMembers: the web console links to the other members' consoles, and tracks the
@@ -84,6 +116,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b.open(all[1].commands + "/console/")
 	b.await("document.querySelectorAll('#servers li').length === 3")
 	b.await("document.getElementById('health').className === 'healthy' && document.getElementById('health-summary').textContent.includes('Failure tolerance: 1')")
+	b.watchForContradictions()
 	all[0].Stop()
 	b.await("document.getElementById('badge').className === 'degraded' && document.getElementById('health-problems').textContent.includes('Server 1 is down')")
 	b.await("document.querySelectorAll('#servers .stop.unsafe').length === 2")
@@ -91,7 +124,6 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	all[2].Stop()
 	b.await("document.getElementById('health').className === 'unavailable'")
 	b.await("document.getElementById('role').textContent === 'This server does not serve clients' && document.querySelectorAll('#servers li').length === 3")
-	b.await("document.getElementById('servers-note').textContent.startsWith('There is no leader. Last known state, as of ')")
 	b.picture("lost")
 	if led := b.run("[...document.querySelectorAll('#servers .lag')].filter((e) => e.textContent.includes('was the leader')).length"); led != "1" {
 		t.Errorf("the console marks %s servers as the former leader, want 1", led)
@@ -101,6 +133,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 		b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && document.body.innerText.includes('not part of a quorum') && ", page) +
 			"!document.body.innerText.includes('ZooKeeper instance') && ![...document.querySelectorAll('h2:not(#expiries-title)')].some((h) => h.checkVisibility())")
 	}
+	b.expectNoContradiction()
 }
 
 // TestConsole_ShowsLearnerOutsideTheMembership: every server's console shows a learner that follows the leader but is

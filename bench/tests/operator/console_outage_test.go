@@ -162,6 +162,7 @@ func (s consoleEnsemble) checkLossOfTheOthers() {
 	require.NoError(s.t, s.ensemble.Servers[1].Kill())
 	require.NoError(s.t, s.ensemble.Servers[2].Signal(syscall.SIGSTOP))
 	s.awaitText("#health-title", "Outage")
+	s.await("!/not connected|up to date/.test(" + query("#servers") + ".innerText)")
 	s.await("Number(" + presentReads + ") < 1")
 	s.picture("outage-hour")
 

@@ -91,6 +91,8 @@ func TestConsole_PageBelongsToOneLogin(t *testing.T) {
 	first.fill("#edit-data", "draft with a secret")
 	first.click("[data-word=review]")
 	first.awaitText("#diff", "draft")
+	second.click("#create")
+	second.fill("#new-name", "secret child")
 	expectNoSecret := func() {
 		t.Helper()
 		for _, b := range []*browser{first, second} {
@@ -102,6 +104,11 @@ func TestConsole_PageBelongsToOneLogin(t *testing.T) {
 	require.NoError(t, s.Restart(t.Context()))
 	first.awaitUser("")
 	expectNoSecret()
+	for _, b := range []*browser{first, second} {
+		b.awaitText("#kept-draft", "log in again as the same user")
+		b.expectQuestionAtReload(true)
+	}
+	second.picture("kept-draft")
 	for _, user := range [][2]string{{"bob", "pw"}, {"alice", "other"}} {
 		first.logIn(user[0], user[1])
 		second.awaitUser(user[0])
@@ -112,6 +119,9 @@ func TestConsole_PageBelongsToOneLogin(t *testing.T) {
 	}
 	second.logIn("alice", "pw")
 	first.await(query("#edit-data") + "?.value === 'draft with a secret'")
+	second.confirm("form:has(#new-name) .main")
+	second.await("location.hash === '#tree/vault/secret%20child'")
+	second.run("location.hash = '#tree/vault'")
 
 	// A member at another port of the host has its own login.
 	other := start(t, 1, withSuper)[0]

@@ -51,7 +51,24 @@ func TestConsole_LoadAndSessionsCoverTheEnsemble(t *testing.T) {
 		b.click("#language")
 	}
 
-	b.run("location.hash = '#sessions'")
+	b.awaitText("#top-clients .users", "digest:<b>alice")
+	b.screen(1280, 800, false)
+	b.picture("load-users")
+	b.click("#top-clients a")
+	b.awaitText("#sessions-list", c.SessionID().String())
+	wait.Until(t, "the page shows the path that the client reads", func() bool {
+		_, _, err := c.Get(t.Context(), "/shop", false)
+		require.NoError(t, err)
+		return strings.Contains(b.run(query("#client-paths")+".innerText"), "shop")
+	})
+	b.picture("client")
+	b.expectNowhere("/secret")
+	b.fill("#sessions-filter", "client=127.0.0")
+	b.awaitText("#sessions-count", "No session matches.")
+	b.awaitText("#client-paths-note", "No path has enough requests")
+	b.fill("#sessions-filter", "0x")
+	b.checkPauseWhileMembersHang()
+
 	b.awaitText("#expiries-note", "No expiry is on record")
 	b.awaitText("#sessions-list thead", "Requests/s")
 	if status, text, _ := fetch(t, "POST", all[1].commands+"/commands/end_session?session="+c.SessionID().String(), "ip", ""); status != http.StatusOK {
@@ -73,6 +90,27 @@ func TestConsole_LoadAndSessionsCoverTheEnsemble(t *testing.T) {
 	const untranslated = `import('./translations_tables.js').then(({ tableWords: { en, ko } }) => Object.keys(en).filter((word) => !ko[word]).join())`
 	if words := b.run(untranslated); words != "" {
 		t.Errorf("these words have no Korean text: %s", words)
+	}
+}
+
+// checkPauseWhileMembersHang checks the pause that Sessions chooses. If it grew with the wait, the list would get old.
+func (b *browser) checkPauseWhileMembersHang() {
+	b.run(`{ const real = { fetch, setTimeout }, hang = new Promise((end) => { window.endHang = end; });
+		let now = Date.now();
+		real.now = Date.now;
+		Date.now = () => now; // only the wait for a member takes time
+		window.fetch = (url, ...rest) => (url.includes('/members/') ? hang.then(() => real.fetch.call(window, url, ...rest)) : real.fetch.call(window, url, ...rest));
+		window.longestPause = 0;
+		window.setTimeout = (f, ms) => {
+			if (f.name === 'next') longestPause = Math.max(longestPause, ms);
+			const isWait = new Error().stack.includes('askOther');
+			return real.setTimeout.call(window, isWait ? () => { now += ms; f(); } : f, ms);
+		};
+		void hang.then(() => { Date.now = real.now; window.setTimeout = real.setTimeout; });
+	}`)
+	b.awaitText("#sessions-missing", "No answer from server 2")
+	if pause := b.run("endHang(), longestPause"); pause != "2000" {
+		b.t.Errorf("after a wait for hung members, the page pauses for %s ms, want 2000", pause)
 	}
 }
 

@@ -35,6 +35,7 @@ func (p treePage) checkACLOfReplacedZnode() {
 	p.click("dialog .main")
 	p.awaitText("dialog", "modified concurrently")
 	p.expectACL("/replaced", onlyFor(alicesDigest))
+	p.confirm("[data-word=cancel]")
 }
 
 func (p treePage) checkACLPreview() {
@@ -45,7 +46,8 @@ func (p treePage) checkACLPreview() {
 			{Perms: wire.PermRead, ID: wire.ID{Scheme: "ip", ID: fmt.Sprint("10.0.0.", i)}}})
 	}
 	chooseScheme := func(scheme string) {
-		p.run(fmt.Sprintf("{ const e = %s; e.value = %q; e.dispatchEvent(new Event('change')); }", query("[name=scheme]"), scheme))
+		p.run(fmt.Sprintf("{ const e = %s; e.value = %q; for (const type of ['input', 'change']) e.dispatchEvent(new Event(type, { bubbles: true })); }",
+			query("[name=scheme]"), scheme))
 	}
 	p.show("/teams")
 	p.click("#edit-acl")
@@ -64,9 +66,15 @@ func (p treePage) checkACLPreview() {
 		const r = e.getBoundingClientRect();
 		return e.contains(document.elementFromPoint(r.left + 20, r.bottom - 4));
 	})`)
+	p.expectQuestionAtReload(true)
+	p.click("#subtree-close")
+	p.await(query("[name=scheme]") + ".value === 'auth' && " + query("#acl-descendants") + ".checked")
+	p.click("dialog .main")
 	p.click("#subtree-confirm")
 	p.awaitText("#subtree-state", "The ACL is applied.")
 	p.expectACL("/teams/t4", onlyFor(alicesDigest))
+	p.confirm("#subtree-close")
+	p.expectQuestionAtReload(false)
 }
 
 func (p treePage) checkLostReplies() {
@@ -98,22 +106,44 @@ func (p treePage) checkLostReplies() {
 	toLose.Store(0)
 	p.confirm(".main")
 	p.await("location.hash === '#tree/lossy/child'")
+
+	// The same create from a new dialog is a new wish.
+	p.show("/lossy")
+	toLose.Store(1000)
+	p.click("#create")
+	p.fill("#new-name", "again")
+	p.click("dialog .main")
+	p.awaitText("dialog", "may have been saved")
+	p.awaitText("dialog [data-word=cancel]", "Close")
+	p.confirm("[data-word=cancel]")
+	toLose.Store(0)
+	require.NoError(p.t, p.client.Delete(p.t.Context(), "/lossy/again", client.AnyVersion))
+	p.click("#create")
+	p.fill("#new-name", "again")
+	p.confirm(".main")
+	p.expectData("/lossy/again", "")
 }
 
 func (p treePage) checkNewChild() {
 	reader := wire.ACL{Perms: wire.PermRead, ID: wire.ID{Scheme: "ip", ID: "10.0.0.1"}}
-	createZnode(p.t, p.client, "/cdr", "", []wire.ACL{reader, {Perms: wire.PermCreate | wire.PermDelete | wire.PermRead, ID: alicesDigest}})
+	parent := []wire.ACL{reader, {Perms: wire.PermCreate | wire.PermDelete | wire.PermRead, ID: alicesDigest}}
+	createZnode(p.t, p.client, "/cdr", "", parent)
 	p.show("/cdr")
 	p.click("#create")
 	p.fill("#new-name", "child")
 	p.fill("#new-data", "typed")
+	p.expectQuestionAtReload(true)
+	shown := p.run(query("#new-acl pre") + ".textContent")
 	p.press("Escape", "Escape", "Escape")
 	p.awaitText("#dialog-discard", "Discard your unsaved changes?")
 	p.picture("escape")
 	p.click("[data-word=keepEditing]")
 	p.confirm(".main")
 	p.expectData("/cdr/child", "typed")
-	p.expectACL("/cdr/child", append([]wire.ACL{reader}, onlyFor(alicesDigest)...))
+	p.expectACL("/cdr/child", slices.Concat(parent, onlyFor(alicesDigest)))
+	if want := fmt.Sprintf("ip:10.0.0.1:r\ndigest:%[1]s:cdr\ndigest:%[1]s:cdrwa", alicesDigest.ID); shown != want {
+		p.t.Errorf("the dialog has shown the ACL %q, want %q", shown, want)
+	}
 
 	stat, err := p.client.Exists(p.t.Context(), "/cdr", false)
 	require.NoError(p.t, err)
@@ -132,9 +162,11 @@ func (p treePage) checkDeletedResult() {
 	require.NoError(p.t, p.client.Delete(p.t.Context(), "/needle2/needle3", client.AnyVersion))
 	require.NoError(p.t, p.client.Delete(p.t.Context(), "/needle2", client.AnyVersion))
 	p.await(query("#search-results") + ".textContent === '/needle1'")
+	p.awaitText("#search-totals", "Found: 3.")
+	p.awaitText("#search-totals", "Deleted or hidden since then: 2.")
 }
 
-// checkSizes needs a server of its own, because a server keeps a measurement for a minute.
+// checkSizes needs a server of its own, whose whole tree it knows.
 func (p treePage) checkSizes() {
 	s := start(p.t, 1, nil)[0]
 	p.client = connect(p.t, s)
@@ -152,4 +184,6 @@ func (p treePage) checkSizes() {
 			p.t.Errorf("du prints %q, but the console has:\n%s", line, listed)
 		}
 	}
+	p.create("/later", strings.Repeat("x", 950_000))
+	p.awaitText("#largest tbody tr", "/later")
 }

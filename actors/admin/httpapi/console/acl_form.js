@@ -1,4 +1,4 @@
-// The form for a znode's ACL. The server hashes passwords, because it knows the algorithm, and because a page that is served
+// The form for an ACL. The server hashes passwords, because it knows the algorithm, and because a page that is served
 // by plain HTTP has no crypto.subtle.
 import { openDialog } from './dialog.js';
 import { button, verbatim } from './dom.js';
@@ -6,7 +6,7 @@ import { currentLogin } from './login.js';
 import { element, say } from './page.js';
 import { isWithin } from './paths.js';
 import { openSubtreeACL } from './subtree_dialog.js';
-import { previewACL, saveEdit } from './tree_api.js';
+import { EditSaver, previewACL } from './tree_api.js';
 
 /** @import { ACLEntry, Znode } from './tree_api.js' */
 
@@ -52,7 +52,8 @@ class EntryForm {
   }
 
   hasOriginalID() {
-    return this.original.id !== '' && this.scheme.value === this.original.scheme && this.id.value === this.originalName;
+    const isComplete = this.original.scheme === 'digest' ? this.original.id.includes(':') : this.original.id !== '';
+    return isComplete && this.scheme.value === this.original.scheme && this.id.value === this.originalName;
   }
 
   adaptFields() {
@@ -80,49 +81,72 @@ class EntryForm {
   }
 }
 
+/** ACLForm has the entries of an ACL, and asks before the user gives up access. */
+export class ACLForm {
+  isModified = false;
+
+  /** @param {ACLEntry[]} acl */
+  constructor(acl) {
+    this.entries = acl.map((entry) => new EntryForm(entry));
+    this.list = element('div', { id: 'acl-entries' }, ...this.entries.map((entry) => entry.element));
+    const add = button('addEntry', () => {
+      const entry = new EntryForm({ scheme: 'digest', id: '', perms: 'r' });
+      this.entries.push(entry);
+      this.list.append(entry.element);
+      entry.scheme.focus();
+    }, { id: 'acl-add' });
+    this.fields = [this.list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed')))];
+    this.consequence = element('strong', { role: 'alert' });
+    this.consent = element('input', { id: 'acl-consent', type: 'checkbox' });
+    this.lockout = element('div', { id: 'acl-lockout', class: 'caution', hidden: '' },
+      this.consequence, element('label', null, this.consent, say('acceptLockout')));
+    this.list.addEventListener('input', () => {
+      this.isModified = true;
+      this.consent.checked = false; // it was for another ACL
+      this.lockout.hidden = true;
+    });
+  }
+
+  read() {
+    return this.entries.filter((entry) => this.list.contains(entry.element)).map((entry) => entry.read());
+  }
+
+  /** resolve returns the ACL that the server would store, or null if the user has to consent first. */
+  async resolve() {
+    const wanted = this.read();
+    if (!wanted.length) throw new Error(say('emptyACL'));
+    const preview = await previewACL(wanted);
+    const isReversible = preview.keeps_admin && preview.keeps_read;
+    if (isReversible || this.consent.checked) return preview.acl;
+    this.lockout.hidden = false;
+    this.consequence.textContent = say(preview.keeps_admin ? 'losesRead' : 'losesAdmin');
+    this.consent.focus();
+    return null;
+  }
+}
+
 /** @param {Znode} znode */
 export function openACLForm(znode) {
-  const { path, acl, stat } = znode;
-  const entries = acl.map((entry) => new EntryForm(entry));
-  const list = element('div', { id: 'acl-entries' }, ...entries.map((entry) => entry.element));
-  const add = button('addEntry', () => {
-    const entry = new EntryForm({ scheme: 'digest', id: '', perms: 'r' });
-    entries.push(entry);
-    list.append(entry.element);
-    entry.scheme.focus();
-  }, { id: 'acl-add' });
-  const consequence = element('strong', { role: 'alert' });
-  const consent = element('input', { id: 'acl-consent', type: 'checkbox' });
-  const lockout = element('div', { id: 'acl-lockout', class: 'caution', hidden: '' }, consequence, element('label', null, consent, say('acceptLockout')));
+  const { path, stat } = znode;
+  const form = new ACLForm(znode.acl);
+  const saver = new EditSaver();
   const descendants = element('input', { id: 'acl-descendants', type: 'checkbox' });
   const scope = element('label', { id: 'acl-descendants-label' }, descendants, say('alsoDescendants'));
   scope.hidden = !stat.num_children || isWithin(path, '/zookeeper');
-  let isModified = false;
-  list.addEventListener('input', () => {
-    isModified = true;
-    consent.checked = false; // it was for another ACL
-    lockout.hidden = true;
-  });
-  openDialog({
+  const view = openDialog({
     title: say('editACL'),
     about: path,
-    fields: [list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed'))), scope, lockout],
+    fields: [...form.fields, scope, form.lockout],
     action: say('save'),
     wide: true,
-    hasDraft: () => isModified,
+    hasDraft: () => form.isModified,
     async act() {
-      const wanted = entries.filter((entry) => entry.element.isConnected).map((entry) => entry.read());
-      if (!wanted.length) throw new Error(say('emptyACL'));
-      const preview = await previewACL(wanted);
-      const isReversible = preview.keeps_admin && preview.keeps_read;
-      if (!isReversible && !consent.checked) {
-        lockout.hidden = false;
-        consequence.textContent = say(preview.keeps_admin ? 'losesRead' : 'losesAdmin');
-        consent.focus();
-        return false;
-      }
-      if (descendants.checked) openSubtreeACL(znode, preview.acl, wanted.some((entry) => entry.scheme === 'auth'));
-      else await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion, czxid: stat.czxid });
+      const hasAuth = form.read().some((entry) => entry.scheme === 'auth');
+      const isForSubtree = descendants.checked;
+      const acl = await form.resolve();
+      if (!acl) return false;
+      if (isForSubtree) openSubtreeACL(znode, acl, hasAuth, view);
+      else await saver.save({ do: 'acl', path, acl, version: stat.aversion, czxid: stat.czxid });
       return true;
     },
   });

@@ -3,7 +3,7 @@ import * as actors from './actors.js';
 import * as ensemble from './ensemble.js';
 import * as events from './events.js';
 import { review } from './feed.js';
-import { drawOutage, followHealth } from './health.js';
+import { drawHealth, followHealth } from './health.js';
 import * as load from './load.js';
 import { followLogin } from './login.js';
 import './login_buttons.js';
@@ -28,7 +28,7 @@ function show() {
   }
   document.title = `${say(current)} – Troupe`;
   if (lost) document.querySelector(`#${current}-page h1`).focus();
-  drawOutage(current);
+  drawHealth(current);
   pages[current].enter(path);
   review();
 }

@@ -1,5 +1,6 @@
 // Typed helpers for building and updating the page.
 import { byID, element, say, stored } from './page.js';
+import { decodeName } from './paths.js';
 
 /** @param {string} id */
 export const inputByID = (id) => /** @type {HTMLInputElement} */ (byID(id));
@@ -39,6 +40,12 @@ export const shortened = (text, tail) => element('span', { class: 'stored shorte
  * @param {string} name
  */
 export const znodeName = (name) => (/.\d{10}$/.test(name) ? shortened(name, name.length - 10) : stored(name));
+
+/**
+ * decodedMark precedes a name that is shown decoded, or else a%2Fb would look like a znode and its child.
+ * @param {string} name
+ */
+export const decodedMark = (name) => (decodeName(name) === name ? [] : [element('abbr', { class: 'badge', title: say('isDecoded') }, '%')]);
 
 /** @type {WeakMap<HTMLElement, string>} */
 const drawn = new WeakMap();

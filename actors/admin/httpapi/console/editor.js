@@ -2,11 +2,12 @@
 import { openDialog } from './dialog.js';
 import { diffLines, drawDiff } from './diff.js';
 import { button, setText, verbatim } from './dom.js';
+import { keepDraft } from './drafts.js';
 import { currentLogin, logins } from './login.js';
 import { bytes, element, say } from './page.js';
 import { explain } from './requests.js';
-import { readZnode, saveEdit } from './tree_api.js';
-import { compactJSON, decodeValue, editable, encodeValue, formatJSON, isJSON, jsonError } from './value.js';
+import { EditSaver, readZnode } from './tree_api.js';
+import { compactJSON, decodeValue, editable, encodeValue, formatJSON, hasTooManyLines, isJSON, jsonError } from './value.js';
 
 /** @import { Znode } from './tree_api.js' */
 /** @import { Value } from './value.js' */
@@ -30,30 +31,20 @@ export const editors = new Map();
 
 export const hasUnsavedEdits = () => [...editors.values()].some((editor) => editor.isModified());
 
-/**
- * drafts has the unsaved editors of logins that have ended, by their users' identities. They are not in the document.
- * @type {Map<string | undefined, Editor[]>}
- */
-const drafts = new Map();
-
-function swapDrafts() {
-  for (const editor of editors.values()) {
+logins.addEventListener('change', () => {
+  for (const [path, editor] of editors) {
     editor.element.remove();
-    if (editor.isModified()) drafts.set(editor.author, [...drafts.get(editor.author) ?? [], editor]);
+    if (editor.isModified()) keepDraft(editor.author, () => editors.set(path, editor));
   }
   editors.clear();
-  const { identity } = currentLogin();
-  for (const editor of drafts.get(identity) ?? []) editors.set(editor.base.znode.path, editor);
-  drafts.delete(identity);
-}
-
-logins.addEventListener('change', swapDrafts);
+});
 addEventListener('beforeunload', (event) => {
   if (hasUnsavedEdits()) event.preventDefault();
 });
 
 export class Editor {
   author = currentLogin().identity;
+  saver = new EditSaver();
 
   /** @type {string | undefined} */
   sent; // the data of the last attempt to save, whose reply may have been lost
@@ -75,7 +66,8 @@ export class Editor {
     this.conflict = element('p', { id: 'edit-conflict', class: 'caution', role: 'status', hidden: '' },
       this.conflictText, button('compareWithCurrent', () => this.attempt(this.reviewAgainstCurrent)));
     const layouts = this.form.isHex ? [] : [button('formatJSON', () => this.layOut(formatWhole)), button('compactJSON', () => this.layOut(compactJSON))];
-    const notes = [this.form.isHex ? 'asHex' : '', value.packing === 'gzip' ? 'staysGzip' : ''].filter(Boolean);
+    const whyHex = hasTooManyLines(value.text ?? '') ? 'manyLinesAsHex' : 'asHex';
+    const notes = [this.form.isHex ? whyHex : '', value.packing === 'gzip' ? 'staysGzip' : ''].filter(Boolean);
     this.element = element('div', { class: 'editor' },
       this.conflict,
       this.area,
@@ -176,7 +168,7 @@ export class Editor {
       wide: true,
       act: () => {
         this.sent = data;
-        return saveEdit({ do: 'set', path, data, version: stat.version, czxid: stat.czxid });
+        return this.saver.save({ do: 'set', path, data, version: stat.version, czxid: stat.czxid });
       },
       onDone: () => this.close(),
     });

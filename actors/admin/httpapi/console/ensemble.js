@@ -2,10 +2,10 @@
 import { eventRows } from './events.js';
 import { patch, setText } from './dom.js';
 import { Feed } from './feed.js';
-import { drawHealth, fetchHealth, noteIfOverdue } from './health.js';
+import { followHealth, health, healthReports } from './health.js';
 import { messageLine } from './messages.js';
 import { drawCharts, fetchOverview, onSpanChange, resourceLine, resources } from './overview.js';
-import { byID, bytes, element, moment, number, say } from './page.js';
+import { byID, bytes, element, number, say } from './page.js';
 import { ask, request } from './requests.js';
 
 const every = 2000; // milliseconds between two updates, as between the server's samples
@@ -33,16 +33,21 @@ export function leave() {
 
 onSpanChange(() => members.start());
 
+healthReports.addEventListener('change', () => {
+  if (!thisServer.isRunning) return;
+  if (!health) clear();
+  else if (own) drawOwn();
+});
+
 async function question() {
-  // /readyz may wait for a slow disk, which is no sign of a hung server.
-  const [{ checks }, [health, monitor]] = await Promise.all([request('../readyz', { headers: { Accept: 'application/vnd.troupe.checks+json' } }),
-    noteIfOverdue(Promise.all([fetchHealth(), ask('monitor').catch(notServing)]), silent)]);
-  const [view, self] = await noteIfOverdue(Promise.all([ask('servers'), ask('zabstate')]), silent);
-  return { checks, health, monitor, view, self };
+  const [{ checks }, monitor] = await Promise.all([request('../readyz', { headers: { Accept: 'application/vnd.troupe.checks+json' } }),
+    ask('monitor').catch(notServing)]);
+  const [view, self] = await Promise.all([ask('servers'), ask('zabstate')]);
+  return { checks, monitor, view, self };
 }
 
 function drawOutdated() {
-  if (own && thisServer.failure) silent();
+  if (own && thisServer.failure) clear();
 }
 
 async function askMembers() {
@@ -54,7 +59,7 @@ function drawMembers([answer, { events }]) {
   overview = answer;
   drawCharts(overview);
   byID('latest-events').replaceChildren(...eventRows(events));
-  if (own) drawServers(own.view, own.health);
+  if (own && health) drawServers(own.view);
 }
 
 function clearMembers() {
@@ -67,12 +72,7 @@ function ageCharts(age) {
   for (const line of document.querySelectorAll('#servers .resources')) line.remove();
 }
 
-// silent clears the page while the server does not answer. Only the members' addresses and consoles remain.
-function silent() {
-  drawHealth(null);
-  clear();
-}
-
+// clear clears the page while the server does not answer. Only the members' addresses and consoles remain.
 function clear() {
   own = null;
   setText(byID('role'), '');
@@ -98,23 +98,32 @@ function notServing(e) {
 }
 
 function draw(answers) {
-  const { checks, health, monitor, view, self } = answers;
   own = answers;
-  lastServers = view.servers;
-  drawHealth(health);
-  drawServers(view, health);
-  setText(byID('role'), say(roleOf(monitor, health), view.leader_id));
+  lastServers = answers.view.servers;
+  if (health) drawOwn();
+  if (!health || answers.view.leader_id !== health.leader_id) followHealth();
+}
+
+// drawOwn leaves out whatever contradicts the health report, which is a moment older or newer.
+function drawOwn() {
+  const { checks, monitor, view, self } = own;
+  const isOutage = health.status === 'unavailable';
+  drawServers(view);
+  setText(byID('role'), say(roleOf(monitor, view, isOutage), view.leader_id));
   const inBanner = ({ messages }) => messages.every((m) => health.messages.some((shown) => shown.code === m.code && (m.code || shown.text === m.text)));
-  const shown = checks.filter((c) => (c.state === 'ok' ? monitor : !inBanner(c))); // ticks would distract from an outage
+  const isServing = monitor && !isOutage && checks.some((c) => c.name === 'leader' && c.state === 'ok');
+  const shown = checks.filter((c) => (c.state === 'ok' ? isServing : c.name !== 'leader' && !inBanner(c)));
   patch(byID('checks'), shown.map(({ name, state, messages }) => element('li', { class: { ok: 'good', failed: 'bad', warning: 'warn' }[state] },
     `${{ ok: '✓', failed: '✗', warning: '⚠' }[state]} ${say(`check ${name}`)}`, ...messages.flatMap((m, i) => [i ? '. ' : ': ', messageLine(m)]))));
   byID('figures').replaceChildren(...(monitor ? figures(monitor, self.last_zxid ?? view.last_zxid) : []));
 }
 
 // roleOf does not name a role that a partitioned server keeps for a while.
-function roleOf(monitor, health) {
+function roleOf(monitor, view, isOutage) {
   const role = monitor?.server_state ?? 'none';
-  return role === 'unknown' || (health.leader_id < 0 && ['leader', 'follower', 'observer'].includes(role) && !health.follows_zookeeper) ? 'noQuorum' : role;
+  const hasLeader = ['leader', 'follower', 'observer'].includes(role);
+  if (isOutage) return hasLeader || role === 'unknown' ? 'noQuorum' : role;
+  return role === 'standalone' || (hasLeader && (health.follows_zookeeper || view.leader_id === health.leader_id)) ? role : '';
 }
 
 function figures(m, zxid) {
@@ -125,13 +134,13 @@ function figures(m, zxid) {
 
 const figure = (word, value) => element('div', { class: 'figure' }, element('span', null, say(word)), element('b', null, value));
 
-// lag returns how far a server is behind the leader, by the leader's report.
-function lag(server) {
-  if (server.connected === undefined) return ''; // it leads, or nothing is known
-  if (!server.connected) return say('away');
-  if (!server.serving) return say('catchesUp');
-  const missing = server.missing_records;
-  return missing ? say('behind', missing < 0 ? '?' : number(missing), number(server.behind_ms)) : say('current');
+const behind = (writes, ms) => (writes ? say('behind', writes < 0 ? '?' : number(writes), number(ms)) : say('current'));
+
+// lag returns how far a server is behind the leader, by the leader's report. The health has no entry for a non-member.
+function lag(server, member) {
+  if (!member) return server.connected ? (server.serving ? behind(server.missing_records, server.behind_ms) : say('catchesUp')) : '';
+  const words = { unknown: '', down: 'away', syncing: 'catchesUp' };
+  return Object.hasOwn(words, member.state) ? say(words[member.state]) : behind(member.lag_writes, member.lag_ms);
 }
 
 // clientAddresses returns where clients reach a server: by its own overview or, while it is down, by the configuration.
@@ -141,8 +150,9 @@ function clientAddresses(its, member) {
   return known ? say('clientsAt', known) : '';
 }
 
-function drawServers(view, health) {
-  const led = health.leader_id >= 0 && view.servers.some((server) => server.leads); // a partitioned server keeps its role for a while
+// drawServers says nothing of the members' states during an outage: the leader's last reports date from its beginning.
+function drawServers(view) {
+  const led = health.leader_id >= 0 && health.status !== 'unavailable' && !health.follows_zookeeper;
   const current = members.isOutdated() ? null : overview;
   const rows = view.servers.map((server) => {
     const notes = [server.this && say('here'), server.learner_type === 'observer' && say('observes')].filter(Boolean);
@@ -151,19 +161,20 @@ function drawServers(view, health) {
     const [address, otherAddress] = [clientAddresses(its, member), server.listed ? say('quorumAt', server.server_addresses.join(', ')) : say('unlisted')].filter(Boolean);
     if (otherAddress) notes.push(otherAddress);
     const diskProblem = member?.state.startsWith('disk_') && say(`state ${member.state}`);
-    const behind = diskProblem || lag(server);
+    const progress = diskProblem || (led ? lag(server, member) : '');
+    const leads = led && server.id === health.leader_id;
+    const wasLeader = health.leader_id < 0 && !health.follows_zookeeper && (server.leads || server.led); // a partitioned server keeps its role for a while
     if (member?.version) notes.push(member.version);
-    if (diskProblem && server.leads) notes.push(element('span', { class: 'bad' }, diskProblem));
-    const well = member ? member.state === 'serving' : behind === say('current');
-    const state = server.leads || server.led ? element('span', { class: `lag ${server.leads && led ? 'leader' : ''}` }, say(server.leads && led ? 'leads' : 'led'))
-      : element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind));
+    if (diskProblem && (leads || wasLeader)) notes.push(element('span', { class: 'bad' }, diskProblem));
+    const well = member ? member.state === 'serving' : progress === say('current');
+    const state = leads || wasLeader ? element('span', { class: `lag ${leads ? 'leader' : ''}` }, say(leads ? 'leads' : 'led'))
+      : element('span', { class: `lag ${progress ? (well ? 'good' : 'bad') : ''}` }, progress);
     if (server.console && !server.this) notes.push(consoleLink(server));
     const stop = led && member && member.state !== 'down' ? [element('span', { class: `stop ${member.safe_to_stop ? 'safe' : 'unsafe'}` }, say(member.safe_to_stop ? 'safeToStop' : 'unsafeToStop'))] : [];
     return element('li', null, element('b', null, String(server.id)), element('span', { class: 'address' }, address), state,
       ...(notes.length ? [element('span', { class: 'notes' }, ...notes.flatMap((note, i) => (i ? [' · ', note] : [note])))] : []), ...stop, ...(its ? [resourceLine(its)] : []));
   });
   const standalone = !rows.length && current?.servers[0].overview;
-  setText(byID('servers-title'), say(led || !rows.length ? 'servers' : 'serversThen'));
   replaceServers(rows.length ? rows : [element('li', null, say('alone'))]);
   byID('servers-note').textContent = [standalone && [clientAddresses(standalone), ...resources(standalone)].filter(Boolean).join(' · '), note(view, led), view.held && say('held'), view.last_change && say('lastChange', view.last_change)].filter(Boolean).join(' ');
 }
@@ -171,8 +182,7 @@ function drawServers(view, health) {
 // note returns the source and the age of the members' states.
 function note(view, led) {
   const leader = led && view.servers.find((server) => server.leads); // there is none while this server is cut off
-  if (!leader) return view.told_ms === null ? '' : say('lagThen', moment(Date.now() - view.told_ms));
-  if (leader.this) return '';
+  if (!leader || leader.this || leader.id !== health.leader_id) return '';
   return say(view.told_ms === null || view.told_ms > old ? 'lagUnknown' : 'lagTold', view.leader_id);
 }
 

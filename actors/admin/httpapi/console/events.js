@@ -4,7 +4,7 @@ import { messageLine } from './messages.js';
 import { byID, element, moment, number, say, stored } from './page.js';
 import { ask } from './requests.js';
 
-const every = 3000; // milliseconds between two updates
+const every = 2000; // milliseconds between two updates
 const pageSize = 100;
 const kinds = ['', 'election', 'member', 'repair', 'upgrade', 'overload', 'expiry', 'operator']; // '' is all of them
 

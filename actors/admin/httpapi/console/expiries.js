@@ -1,9 +1,10 @@
 // The recent expiries on the Sessions page, as 'troupe sessions --expired' lists them.
-import { inputByID, patch, redraw, setText } from './dom.js';
+import { patch, redraw, setText } from './dom.js';
 import { Feed } from './feed.js';
 import { failureLines, silentMember } from './members.js';
 import { byID, element, moment, number, say, stored } from './page.js';
 import { send } from './requests.js';
+import { filterText } from './session_filter.js';
 
 /**
  * @typedef {{time: string, session: string, forced: boolean, address: string, users: string[] | null, server: number | null,
@@ -26,9 +27,7 @@ function show(latest) {
 }
 
 /** expiriesFeed needs no leader: each server keeps its own record. */
-export const expiriesFeed = new Feed({ ask: () => send('expiries'), draw: show, clear: () => show(null), regions: ['expiries-list'], pause: 3000 });
-
-export const filterText = () => inputByID('sessions-filter').value.trim().toLowerCase();
+export const expiriesFeed = new Feed({ ask: () => send('expiries'), draw: show, clear: () => show(null), regions: ['expiries-list'], pause: 2000 });
 
 export function drawExpiries() {
   const { servers = [], sessions = [] } = answer ?? {};

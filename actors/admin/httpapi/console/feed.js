@@ -18,11 +18,12 @@ let server = { isSilent: false, hasLeader: true };
  * @template Answer
  * @typedef {object} Source
  * @property {() => Promise<Answer>} ask
- * @property {(answer: Answer) => boolean | void} draw returns false if the answer is final
+ * @property {(answer: Answer) => void} draw
  * @property {() => void} clear removes all that draw has shown
  * @property {string[]} regions the ids of the elements to dim
  * @property {number} pause milliseconds between an answer and the next question
  * @property {boolean} [isCostly] the pause grows if the server is slow
+ * @property {(answer: Answer) => number} [answeredAt] when the servers had done their work, if the feed then waits for a hung one
  * @property {boolean} [needsLeader] without a leader, the answer may be out of date
  * @property {(age: number) => void} [drawOutdated] is called repeatedly while the last answer is not current
  */
@@ -32,6 +33,7 @@ export class Feed {
   isRunning = false;
   hasAnswer = false;
   currentAt = 0; // when the answer that is shown was last known to be current; 0 if never
+  backoff = 0; // milliseconds by which the feed has delayed its next question, to spare a slow server
   failure = '';
   timer = 0;
   generation = 0;
@@ -64,30 +66,32 @@ export class Feed {
 
   /** @param {number} generation */
   async poll(generation) {
-    const { ask, draw, pause, isCostly, needsLeader } = this.source;
+    const { ask, draw, pause, isCostly, answeredAt, needsLeader } = this.source;
     const began = Date.now();
-    let isFinal = false;
+    let idle = 0;
     try {
       const answer = await ask();
       if (generation !== this.generation) return;
       this.failure = '';
       this.hasAnswer = true;
       if (server.hasLeader || !needsLeader) this.currentAt = began;
-      isFinal = draw(answer) === false;
+      if (answeredAt) idle = Date.now() - answeredAt(answer);
+      draw(answer);
     } catch (e) {
       if (generation !== this.generation) return;
       this.failure = explain(e);
       if (isDenied(e)) this.forget();
     }
     review();
-    if (isFinal || generation !== this.generation) return;
+    if (generation !== this.generation) return;
     const next = () => document.hidden || this.poll(generation); // a tab that is shown again restarts its feeds
-    this.timer = setTimeout(next, isCostly ? Math.min(Math.max(pause, 5 * (Date.now() - began)), maxPause) : pause);
+    this.backoff = isCostly ? Math.max(Math.min(5 * (Date.now() - began - idle), maxPause) - pause, 0) : 0;
+    this.timer = setTimeout(next, pause + this.backoff);
   }
 
   isOutdated() {
     const lacksLeader = Boolean(this.source.needsLeader) && !server.hasLeader;
-    const isOld = Date.now() - this.currentAt > maxAge;
+    const isOld = Date.now() - this.currentAt > maxAge + this.backoff;
     return this.hasAnswer && (Boolean(this.failure) || server.isSilent || lacksLeader || isOld);
   }
 }
@@ -104,9 +108,12 @@ function restartAll(isSelected = () => true) {
  * @param {Partial<typeof server>} state
  */
 export function setServerState(state) {
-  const hadLeader = server.hasLeader;
+  const before = server;
   server = { ...server, ...state };
-  if (server.hasLeader !== hadLeader) restartAll((feed) => Boolean(feed.source.needsLeader));
+  const hasRecovered = (before.isSilent && !server.isSilent) || (!before.hasLeader && server.hasLeader);
+  const failed = hasRecovered ? [...feeds].filter((feed) => feed.isRunning && feed.failure) : [];
+  for (const feed of failed) feed.failure = ''; // it would contradict the header
+  restartAll((feed) => failed.includes(feed) || (server.hasLeader !== before.hasLeader && Boolean(feed.source.needsLeader)));
   review();
 }
 

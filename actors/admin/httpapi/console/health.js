@@ -9,16 +9,14 @@ const every = 2000; // milliseconds between two updates of the header
 const answerTimeout = 2000; // milliseconds without an answer after which the last health is no longer shown
 const signs = { healthy: '✓', degraded: '⚠', unavailable: '✗', unreachable: '✗' };
 
-// fetchHealth returns the ensemble's health as this server sees it. An unavailable ensemble has a report, too.
-export async function fetchHealth() {
-  const health = await request('../health');
-  setStandalone(Boolean(health.standalone));
-  return health;
-}
+// health is the one report from which the header and all pages are drawn, so that they agree. It is null while this server
+// does not answer, and undefined at first. healthReports emits "change" after each update.
+export let health;
+export const healthReports = new EventTarget();
 
 // noteIfOverdue returns the result of a request, and calls overdue if that takes long. A hung server accepts connections, so
 // its requests fail only at their timeout. The request goes on, because a slow answer is still worth showing.
-export function noteIfOverdue(answer, overdue) {
+function noteIfOverdue(answer, overdue) {
   const timer = setTimeout(overdue, answerTimeout);
   return answer.finally(() => clearTimeout(timer));
 }
@@ -37,8 +35,8 @@ function summary(h) {
   return `${say('healthyVoters', number(h.healthy_voters), number(h.voters))} ${h.failure_tolerance ? say('tolerates', number(h.failure_tolerance)) : say('toleratesNone')}`;
 }
 
-// drawHealth draws the banner of the ensemble's page. h is null while this server does not answer.
-export function drawHealth(h) {
+// drawBanner draws the banner of the ensemble's page. h is null while this server does not answer.
+function drawBanner(h) {
   const status = h?.status ?? 'unreachable';
   drawBadge(status);
   byID('health').className = status;
@@ -47,12 +45,18 @@ export function drawHealth(h) {
   patch(byID('health-problems'), messageItems(h?.messages ?? []));
 }
 
-let outage = null; // the last report, if the ensemble was unavailable
 let page = '';
 
-// drawOutage explains an outage on a page. The ensemble's page has its own banner.
-export function drawOutage(name = page) {
+// drawHealth draws the header, the banner and the explanation of an outage for a page.
+export function drawHealth(name = page) {
   page = name;
+  if (health === undefined) return;
+  drawBanner(health);
+  drawOutage(health?.status === 'unavailable' ? health : null);
+}
+
+// drawOutage explains an outage on a page. The ensemble's page has its own banner.
+function drawOutage(outage) {
   const shown = outage !== null && page !== 'ensemble';
   byID('outage').hidden = !shown;
   byID('main').classList.toggle('outage', shown);
@@ -62,28 +66,35 @@ export function drawOutage(name = page) {
   patch(byID('outage-problems'), messageItems(outage.messages));
   const effect = say(`outage ${page}`);
   if (byID('outage-effect').firstChild?.textContent !== effect) {
-    byID('outage-effect').replaceChildren(effect, ...(page === 'events' ? [] : [' ', element('a', { href: '#events' }, say('whatHappened'))]));
+    const isReplacement = ['sessions', 'tree', 'load'].includes(page); // it is shown only instead of the page
+    byID('outage-effect').replaceChildren(element('span', { class: isReplacement ? 'replacement' : '' }, effect),
+      ...(page === 'events' ? [] : [' ', element('a', { href: '#events' }, say('whatHappened'))]));
   }
 }
 
-// followHealth keeps the header and the explanation of an outage up to date, on every page.
-export async function followHealth() {
-  function silent() {
-    outage = null; // its explanation is no longer known to hold
-    drawBadge('unreachable');
-    drawOutage();
-    setServerState({ isSilent: true });
-  }
-  if (!document.hidden) {
-    try {
-      const h = await noteIfOverdue(fetchHealth(), silent);
-      outage = h.status === 'unavailable' ? h : null;
-      drawBadge(h.status);
-      drawOutage();
-      setServerState({ isSilent: false, hasLeader: !outage });
-    } catch (e) {
-      if (!(e instanceof Refused && e.reason === 'login')) silent();
-    }
-  }
-  setTimeout(followHealth, every);
+function setHealth(h) {
+  health = h;
+  if (h) setStandalone(Boolean(h.standalone));
+  drawHealth();
+  setServerState(h ? { isSilent: false, hasLeader: h.status !== 'unavailable' } : { isSilent: true });
+  healthReports.dispatchEvent(new Event('change'));
 }
+
+let timer = 0;
+let isAsking = false;
+
+// followHealth asks for the health at once, and then repeatedly. An unavailable ensemble has a report, too.
+export async function followHealth() {
+  clearTimeout(timer);
+  if (document.hidden || isAsking) return;
+  isAsking = true;
+  try {
+    setHealth(await noteIfOverdue(request('../health'), () => setHealth(null)));
+  } catch (e) {
+    if (!(e instanceof Refused && e.reason === 'login')) setHealth(null);
+  }
+  isAsking = false;
+  timer = setTimeout(followHealth, every);
+}
+
+document.addEventListener('visibilitychange', followHealth);

@@ -1,22 +1,22 @@
 // The Load page. Its first screen answers who causes the load, what fails, and what fills the tree.
-import { redraw, shortened } from './dom.js';
+import { redraw } from './dom.js';
 import { Feed } from './feed.js';
-import { Card } from './load_card.js';
+import { Card, pathColumns, pathLink, pathNotes, rateText } from './load_card.js';
 import { Counters } from './load_counters.js';
 import { forLogin } from './login.js';
 import { askMembers, failureLines, listMembers, silentMember } from './members.js';
-import { byID, bytes, element, moment, number, say, stored, treeHash } from './page.js';
+import { byID, bytes, element, moment, number, say, stored } from './page.js';
 import { parentOf } from './paths.js';
 import { ask, explain, Refused, send } from './requests.js';
+import { clientHash, hiddenUsers } from './session_filter.js';
 
+/** @import { PathUsage } from './load_card.js' */
 /** @import { Counter } from './load_counters.js' */
 
 /**
  * @typedef {{client: string, cost_per_second: number, requests_per_second: number, errors_per_second: number,
  *   received_bytes_per_second: number, sent_bytes_per_second: number, wait_seconds_per_second: number, connections: number,
  *   watches: number, memory_bytes: number, limit: number, refused: boolean}} ClientUsage
- * @typedef {{path: string, subtree: boolean, requests_per_second: number, bytes_per_second: number, wait_seconds_per_second: number,
- *   watches: number}} PathUsage
  * @typedef {{servers: {id: number, error?: string}[], clients: ClientUsage[], paths: PathUsage[], refusal?: string}} Top
  * @typedef {{path: string, znodes: number, bytes: number}} Subtree
  * @typedef {Counter & {isNormal?: boolean}} Failure
@@ -24,12 +24,12 @@ import { ask, explain, Refused, send } from './requests.js';
  */
 
 const pollPause = 2000; // milliseconds
+const sizesPause = 5000;
 const maxNamespaces = 20;
+const maxSessions = 500; // of each member, the busiest first
+const maxUsers = 3; // of a client
 
-// The server's placeholders.
-const hiddenUsers = '(hidden users)';
-const hiddenPaths = '(hidden)';
-const otherNamespaces = '.';
+const otherNamespaces = '.'; // the server's placeholder
 
 /** @type {Top | null} */
 let top = null;
@@ -39,18 +39,30 @@ let sizes = { subtrees: [], at: 0 };
 
 let counters = new Counters();
 
-/** @param {number | null} rate */
-const rateText = (rate) => (rate === null ? '–' : number(rate, rate < 10 ? 1 : 0));
+/** @type {{client: string, users: string[], requests_per_second: number}[]} */
+let sessions = [];
 
-/** @type {(path: string, suffix?: string) => HTMLElement} */
-function pathLink(path, suffix = '') {
-  const text = suffix ? path.replace(/\/$/, '') + suffix : path;
-  return element('a', { href: treeHash(path), title: text }, shortened(text, Math.max(path.lastIndexOf('/'), 0)));
+const cards = byID('cards');
+
+/**
+ * usersOf returns the other names under which a client's sessions have authenticated, the busiest first. A digest user
+ * usually counts as its address.
+ * @param {ClientUsage} c
+ */
+const usersOf = (c) => [...new Set(sessions.filter((s) => s.client === c.client).flatMap((s) => s.users))].filter((user) => user !== c.client);
+
+/** @param {ClientUsage} c */
+function clientCell(c) {
+  const users = usersOf(c);
+  const names = [...users.slice(0, maxUsers), ...(users.length > maxUsers ? ['…'] : [])].join(', ');
+  const name = c.client === hiddenUsers ? stored(c.client) : element('a', { href: clientHash(c.client) }, stored(c.client));
+  return element('span', { class: c.refused ? 'bad' : '', title: `${c.client} ${names}`.trim() },
+    name, c.refused ? ` ${say('memoryRefused')}` : '', names ? element('span', { class: 'users' }, stored(names)) : '');
 }
 
 /** @type {Card<ClientUsage>} */
-const clientsCard = new Card('top-clients', 'whoLoads', [
-  { word: 'client', cell: (c) => element('span', { class: c.refused ? 'bad' : '', title: c.client }, stored(c.client), c.refused ? ` ${say('memoryRefused')}` : '') },
+const clientsCard = new Card(cards, 'top-clients', 'whoLoads', [
+  { word: 'client', cell: clientCell },
   { word: 'costRate', cell: (c) => number(c.cost_per_second), isDetail: true },
   { word: 'requestRate', cell: (c) => rateText(c.requests_per_second) },
   { word: 'byteRate', cell: (c) => bytes(c.received_bytes_per_second + c.sent_bytes_per_second) },
@@ -63,30 +75,24 @@ const clientsCard = new Card('top-clients', 'whoLoads', [
 ], draw);
 
 /** @type {Card<Failure>} */
-const failuresCard = new Card('load-failures', 'whatFails', [
+const failuresCard = new Card(cards, 'load-failures', 'whatFails', [
   { word: 'failure', cell: (f) => element('span', { class: f.rate && !f.isNormal ? 'bad' : '', title: f.name }, f.name) },
   { word: 'errorRate', cell: (f) => rateText(f.rate) },
   { word: 'sinceStart', cell: (f) => number(f.total) },
 ], draw);
 
 /** @type {Card<Subtree>} */
-const sizesCard = new Card('largest', 'whatFills', [
+const sizesCard = new Card(cards, 'largest', 'whatFills', [
   { word: 'subtree', cell: (s) => pathLink(s.path) },
   { word: 'znodes', cell: (s) => number(s.znodes) },
   { word: 'size', cell: (s) => bytes(s.bytes) },
 ], draw);
 
 /** @type {Card<PathUsage>} */
-const pathsCard = new Card('top-paths', 'busiestPaths', [
-  { word: 'path', cell: (p) => (p.path.startsWith('/') ? pathLink(p.path, p.subtree ? '/*' : '') : stored(p.path)) },
-  { word: 'requestRate', cell: (p) => rateText(p.requests_per_second) },
-  { word: 'byteRate', cell: (p) => bytes(p.bytes_per_second) },
-  { word: 'queued', cell: (p) => number(p.wait_seconds_per_second, 1), isDetail: true },
-  { word: 'watchPaths', cell: (p) => number(p.watches) },
-], draw);
+const pathsCard = new Card(cards, 'top-paths', 'busiestPaths', pathColumns, draw);
 
 /** @type {Card<Namespace>} */
-const namespacesCard = new Card('busiest', 'busiest', [
+const namespacesCard = new Card(cards, 'busiest', 'busiest', [
   { word: 'subtree', cell: (n) => (n.name === otherNamespaces ? say('others') : pathLink(`/${n.name}`)) },
   { word: 'readsASecond', cell: (n) => rateText(n.reads) },
   { word: 'writesASecond', cell: (n) => rateText(n.writes) },
@@ -131,9 +137,8 @@ function draw() {
   redraw(byID('top-missing'), [...missing], () => failureLines([...missing.values()]));
   /** @param {unknown[]} shown */
   const topNote = (shown) => top?.refusal ?? (Boolean(top) && !shown.length && say('noLoad'));
-  clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => c.client === hiddenUsers) && say(forLogin('hiddenUsersNote'))]);
-  pathsCard.draw(top?.paths ?? [], (shown) => [
-    topNote(shown), shown.some((p) => p.path === hiddenPaths) && say(forLogin('hiddenPathsNote')), shown.some((p) => p.subtree) && say('starNote')]);
+  clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => [c.client, ...usersOf(c)].includes(hiddenUsers)) && say(forLogin('hiddenUsersNote'))]);
+  pathsCard.draw(top?.paths ?? [], (shown) => [top?.refusal ?? (Boolean(top) && !shown.length && say('noPaths')), ...pathNotes(shown)]);
   failuresCard.draw(failures(), (shown) => [counters.hasAnswer() && !shown.length && say('noFailure'), shown.some((f) => f.isNormal) && say('normalErrors')]);
   namespacesCard.draw(namespaces(), (shown) => [counters.hasAnswer() && say(shown.length ? 'namespacesNote' : 'noLoad')]);
   sizesCard.draw(sizesCard.isExpanded() ? sizes.subtrees : distinctSubtrees(sizes.subtrees),
@@ -146,19 +151,27 @@ const askTop = () => ask('top').catch((e) => {
   throw e;
 });
 
+/** @param {(command: string) => Promise<any>} askMember */
+async function loadOf(askMember) {
+  const busiest = await askMember(`sessions?limit=${maxSessions}`);
+  return { sessions: busiest.sessions, monitor: await askMember('monitor') }; // the counters last, because their rates need the reply's time
+}
+
 const loadFeed = new Feed({
   async ask() {
     const members = await listMembers();
-    const [latest, samples] = await Promise.all([askTop(), askMembers(members, 'monitor', (askMember) => askMember('monitor'))]);
+    const [latest, samples] = await Promise.all([askTop(), askMembers(members, 'load', loadOf)]);
     return { latest, samples, ownID: members.find((member) => member.this)?.id };
   },
   draw({ latest, samples, ownID }) {
     top = latest;
-    counters.update(samples, ownID);
+    sessions = samples.flatMap((sample) => sample.answer?.sessions ?? []).sort((a, b) => b.requests_per_second - a.requests_per_second);
+    counters.update(samples.map((sample) => ({ ...sample, answer: sample.answer?.monitor })), ownID);
     draw();
   },
   clear() {
     top = null;
+    sessions = [];
     counters = new Counters();
     draw();
   },
@@ -167,7 +180,7 @@ const loadFeed = new Feed({
   needsLeader: true,
 });
 
-// A measurement scans the whole tree, so it is repeated only until it has a result, or is denied. Its card says how old it is.
+// A measurement scans the whole tree, so the server repeats it less often for a large one. The card says how old it is.
 const sizesFeed = new Feed({
   ask: () => send('subtrees').catch((e) => {
     if (e instanceof Refused && (e.status < 500 || e.reason === 'off')) return { subtrees: [], at: 0, failure: explain(e) };
@@ -176,14 +189,13 @@ const sizesFeed = new Feed({
   draw(latest) {
     sizes = latest;
     draw();
-    return !sizes.at && !sizes.failure;
   },
   clear() {
     sizes = { subtrees: [], at: 0 };
     draw();
   },
   regions: [],
-  pause: pollPause,
+  pause: sizesPause,
   needsLeader: true,
 });
 

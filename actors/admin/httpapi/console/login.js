@@ -1,6 +1,7 @@
 // Who is logged in. The login itself is in a cookie that no script can read, and that all tabs share.
-import { closeDialog, openDialog } from './dialog.js';
+import { closeDialog, openDialog, showDialog } from './dialog.js';
 import { verbatim } from './dom.js';
+import { keepDraft, resumeDrafts } from './drafts.js';
 import { byID, element, say } from './page.js';
 import { bindRequests, loginIsKnown, sendUnbound } from './requests.js';
 
@@ -60,8 +61,10 @@ function setLogin(next) {
   if (next.id === before.id && next.identity === before.identity) return;
   bindRequests(next.id, checkLogin);
   if (!before.id) return; // the page has just been loaded
-  closeDialog();
+  const draft = closeDialog();
+  if (draft) keepDraft(before.identity, () => showDialog(draft));
   logins.dispatchEvent(new Event('change'));
+  resumeDrafts(next.identity);
 }
 
 async function checkLogin() {

@@ -34,6 +34,9 @@ export class NoAnswer extends Error {
 export const isDenied = (e) => e instanceof Refused && (e.status === 401 || e.status === 403);
 
 /** @param {unknown} e */
+export const isOutcomeUnknown = (e) => e instanceof Refused && e.reason === 'outcome';
+
+/** @param {unknown} e */
 export const explain = (e) => (e instanceof Error ? e.message : String(e));
 
 let lastInputAt = Date.now();

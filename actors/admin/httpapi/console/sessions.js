@@ -1,12 +1,14 @@
 // The Sessions page: a table of the ensemble's sessions, and below it the recent expiries.
+import { clientPathsFeed, followFilteredClient } from './client_paths.js';
 import { openDialog } from './dialog.js';
 import { button, inputByID, patch, setText } from './dom.js';
-import { drawExpiries, expiriesFeed, filterText } from './expiries.js';
+import { drawExpiries, expiriesFeed } from './expiries.js';
 import { Feed } from './feed.js';
 import { currentLogin, forLogin, logins } from './login.js';
 import { askMembers, failureLines, listMembers } from './members.js';
 import { byID, definitions, element, moment, number, say, sessionName, stored, treeLink } from './page.js';
 import { ask, commandURL, isDenied, NoAnswer, Refused, request } from './requests.js';
+import { filteredClient, filterText, hiddenUsers } from './session_filter.js';
 import { kindBadge } from './watches.js';
 
 /** @import { WatchGroup } from './watches.js' */
@@ -14,11 +16,11 @@ import { kindBadge } from './watches.js';
 /**
  * @typedef {{session_id: string | number, remote_socket_address: string, session_timeout: number, last_operation: string,
  *   last_response_time: number, avg_latency: number}} Connection
- * @typedef {{session: string, address: string, users: string[], requests_per_second: number}} Usage
+ * @typedef {{session: string, address: string, client: string, users: string[], requests_per_second: number}} Usage
  * @typedef {import('./members.js').Reply<{connections: Connection[], watches: WatchGroup[], usage: Usage[]}>} Clients Those of one member.
  * @typedef {{path: string, kind?: string}} Held An ephemeral znode, or a watch.
  * @typedef {{id: string, server?: number, connection?: Connection, usage?: Usage, ephemerals: string[], watches: Held[],
- *   hiddenWatches: number}} Session
+ *   hiddenEphemerals: number, hiddenWatches: number}} Session
  */
 
 /**
@@ -32,7 +34,6 @@ import { kindBadge } from './watches.js';
 
 const maxSessions = 200; // shown at a time; the filter finds the others
 const maxPaths = 200; // of one session
-const hiddenUsers = '(hidden users)'; // the server's placeholder
 
 /** @type {Session[]} */
 let all = []; // in the order of their ids
@@ -53,6 +54,9 @@ const users = (s) => s.usage?.users.join(', ') ?? '';
 const address = (s) => s.connection?.remote_socket_address ?? '';
 
 /** @param {Session} s */
+const ephemeralCount = (s) => s.ephemerals.length + s.hiddenEphemerals;
+
+/** @param {Session} s */
 const watchCount = (s) => s.watches.length + s.hiddenWatches;
 
 /** @type {(text: (s: Session) => string) => Column['compare']} */
@@ -65,7 +69,7 @@ const columns = [
   { key: 'server', word: 'server', cell: (s) => String(s.server ?? '–'), compare: byText((s) => String(s.server ?? '')), isNumber: true },
   { key: 'user', word: 'user', cell: (s) => stored(users(s) || '–'), compare: byText(users) },
   { key: 'rate', word: 'requestRate', cell: (s) => (s.usage ? number(rate(s), 1) : '–'), compare: (a, b) => rate(b) - rate(a), isNumber: true },
-  { key: 'ephemerals', word: 'ephemeralPaths', cell: (s) => number(s.ephemerals.length), compare: (a, b) => b.ephemerals.length - a.ephemerals.length, isNumber: true },
+  { key: 'ephemerals', word: 'ephemeralPaths', cell: (s) => number(ephemeralCount(s)), compare: (a, b) => ephemeralCount(b) - ephemeralCount(a), isNumber: true },
   { key: 'watches', word: 'watchPaths', cell: (s) => number(watchCount(s)), compare: (a, b) => watchCount(b) - watchCount(a), isNumber: true },
 ];
 
@@ -73,12 +77,14 @@ let order = columns[0];
 
 const feed = new Feed({
   async ask() {
-    const [dump, members] = await Promise.all([ask('dump'), listMembers().then((listed) => askMembers(listed, 'clients', clientsOf))]);
-    return { members, ephemerals: dump.session_id_to_ephemeral_paths };
+    const [{ dump, at }, members] = await Promise.all([ask('dump').then((answer) => ({ dump: answer, at: Date.now() })),
+      listMembers().then((listed) => askMembers(listed, 'clients', clientsOf))]);
+    return { members, dump, at };
   },
-  draw({ members, ephemerals }) {
+  answeredAt: ({ members, at }) => Math.max(at, ...members.filter((m) => m.answer).map((m) => m.at)),
+  draw({ members, dump }) {
     missing = members.flatMap((m) => m.failure ?? []);
-    all = join(members, ephemerals);
+    all = join(members, dump.session_id_to_ephemeral_paths, dump.session_id_to_hidden_ephemerals ?? {});
     draw();
   },
   clear() {
@@ -102,11 +108,13 @@ export function enter(wanted) {
   drawExpiries();
   feed.start();
   expiriesFeed.start();
+  followFilteredClient();
 }
 
 export function leave() {
   feed.stop();
   expiriesFeed.stop();
+  clientPathsFeed.stop();
 }
 
 /** @param {(command: string) => Promise<any>} askMember */
@@ -121,13 +129,14 @@ async function clientsOf(askMember) {
  * join returns the sessions, each with its server, connection, ephemerals and watches.
  * @param {Clients[]} members
  * @param {Record<string, string[]>} ephemerals
+ * @param {Record<string, number>} hiddenEphemerals
  */
-function join(members, ephemerals) {
+function join(members, ephemerals, hiddenEphemerals) {
   /** @type {Map<string, Session>} */
   const found = new Map();
   /** @param {string} id */
   const of = (id) => {
-    const session = found.get(id) ?? { id, ephemerals: [], watches: [], hiddenWatches: 0 };
+    const session = found.get(id) ?? { id, ephemerals: [], watches: [], hiddenEphemerals: 0, hiddenWatches: 0 };
     found.set(id, session);
     return session;
   };
@@ -146,17 +155,39 @@ function join(members, ephemerals) {
     }
   }
   for (const [id, paths] of Object.entries(ephemerals)) of(id).ephemerals = paths;
+  for (const [id, count] of Object.entries(hiddenEphemerals)) of(id).hiddenEphemerals = count;
   return [...found.values()].sort((a, b) => (BigInt(a.id) < BigInt(b.id) ? -1 : 1));
 }
 
 /** @type {(s: Session, wanted: string) => boolean} */
-function matches(s, wanted) {
-  return [sessionName(s.id), s.id, users(s), address(s), ...s.ephemerals, ...s.watches.map((w) => w.path)].some((text) => text.toLowerCase().includes(wanted));
+const owns = (s, wanted) => s.ephemerals.some((path) => path.toLowerCase() === wanted);
+
+/**
+ * rank orders the matches of a filter: the owner of the very path, other owners, those that also watch, as the waiters of a
+ * lock do, and mere watchers. It is Infinity for a session that does not match.
+ * @type {(s: Session, wanted: string) => number}
+ */
+function rank(s, wanted) {
+  /** @param {string[]} texts */
+  const match = (texts) => texts.some((text) => text.toLowerCase().includes(wanted));
+  if (owns(s, wanted)) return 0;
+  if (match([sessionName(s.id), s.id, users(s), address(s)])) return 1;
+  const watches = match(s.watches.map((w) => w.path));
+  if (match(s.ephemerals)) return watches ? 2 : 1;
+  return watches ? 3 : Infinity;
+}
+
+function matching() {
+  const client = filteredClient();
+  if (client) return all.filter((s) => s.usage?.client === client).sort(order.compare);
+  const wanted = filterText();
+  return all.map((s) => ({ s, rank: rank(s, wanted) })).filter((match) => match.rank < Infinity)
+    .sort((a, b) => a.rank - b.rank || order.compare(a.s, b.s)).map(({ s }) => s);
 }
 
 function draw() {
   const wanted = filterText();
-  const some = all.filter((s) => matches(s, wanted)).sort(order.compare);
+  const some = matching();
   const shown = some.slice(0, maxSessions);
   const isOnlyMatch = wanted !== '' && some.length === 1;
   const focused = document.activeElement?.id;
@@ -168,7 +199,7 @@ function draw() {
   byID('sessions-list').hidden = !shown.length;
   patch(byID('sessions-list'), [
     element('thead', null, element('tr', null, ...columns.map(heading))),
-    ...shown.map((s) => rows(s, expanded.get(s.id) ?? isOnlyMatch))]);
+    ...shown.map((s) => rows(s, expanded.get(s.id) ?? (isOnlyMatch || owns(s, wanted))))]);
   if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
 
@@ -219,8 +250,10 @@ function facts(s) {
   } else {
     list.push([say('client'), say(missing.length ? 'maybeElsewhere' : 'willExpire')]);
   }
-  if (s.ephemerals.length) list.push([say('ephemeralPaths'), ...links(s.ephemerals.map((path) => ({ path })))]);
-  if (watchCount(s)) list.push([say('watchPaths'), ...links(s.watches), element('div', null, s.hiddenWatches ? say('hiddenWatches', number(s.hiddenWatches)) : '')]);
+  /** @param {number} count */
+  const hidden = (count) => element('div', null, count ? say('onHiddenPaths', number(count)) : '');
+  if (ephemeralCount(s)) list.push([say('ephemeralPaths'), ...links(s.ephemerals.map((path) => ({ path }))), hidden(s.hiddenEphemerals)]);
+  if (watchCount(s)) list.push([say('watchPaths'), ...links(s.watches), hidden(s.hiddenWatches)]);
   return list;
 }
 
@@ -250,7 +283,7 @@ function openEnder(s) {
       await request(commandURL(`end_session?session=${sessionName(s.id)}`, s.server), { method: 'POST', headers: { Authorization: 'ip' } }).catch((e) => {
         if (isDenied(e)) throw new Error(say(forLogin(currentLogin().super_users_only ? 'endNeedsSuper' : 'endForbidden')));
         if (e instanceof Refused && e.status === 409) throw new Error(say('sessionGone'));
-        throw e instanceof NoAnswer || e.status >= 500 ? new Error(say('endUnknown')) : e;
+        throw e instanceof NoAnswer || e.status >= 500 ? Object.assign(new Refused(503, 'outcome'), { message: say('endUnknown') }) : e;
       });
       await feed.start();
     },
@@ -261,6 +294,7 @@ byID('sessions-filter').addEventListener('input', () => {
   expanded.clear();
   draw();
   drawExpiries();
+  followFilteredClient();
 });
 byID('sessions-form').addEventListener('submit', (event) => {
   event.preventDefault();
@@ -269,4 +303,5 @@ byID('sessions-form').addEventListener('submit', (event) => {
 logins.addEventListener('change', () => {
   inputByID('sessions-filter').value = '';
   expanded.clear();
+  followFilteredClient();
 });

@@ -6,9 +6,10 @@ import { button, redraw, setText, verbatim } from './dom.js';
 import { currentLogin } from './login.js';
 import { definitions, element, number, say, stored, treeHash } from './page.js';
 import { decodeName, nameOf, parentOf } from './paths.js';
-import { explain, loginSignal, noteActivity, Refused } from './requests.js';
+import { explain, isOutcomeUnknown, loginSignal, noteActivity, Refused } from './requests.js';
 import { downloadSubtree, edits, editSubtree, stopSubtreeEdit } from './tree_api.js';
 
+/** @import { View } from './dialog.js' */
 /** @import { ACLEntry, SubtreeEdit, SubtreeEvent, SubtreeTotals, Znode } from './tree_api.js' */
 
 /** @param {SubtreeTotals} totals */
@@ -33,8 +34,10 @@ class SubtreeDialog {
   /**
    * @param {SubtreeEdit} edit
    * @param {boolean} [hadAuth] the scheme auth in the form has been replaced by the user's identities
+   * @param {View} [origin] the form, to which the user returns unless its ACL has been applied
    */
-  constructor(edit, hadAuth = false) {
+  constructor(edit, hadAuth = false, origin = undefined) {
+    this.origin = origin;
     this.edit = edit;
     this.hadAuth = hadAuth;
     this.state = element('p', { id: 'subtree-state', 'aria-live': 'polite' });
@@ -111,11 +114,13 @@ class SubtreeDialog {
   show() {
     if (this.login.aborted) return;
     this.draw();
-    showDialog(this.form, {
+    showDialog({
+      form: this.form,
       wide: !this.deletes(),
       isBusy: () => this.step === 'running',
       onEscape: () => this.stop(),
       onClose: () => (this.step === 'running' ? this.stop() : this.request.abort()),
+      returnsTo: () => (this.step === 'ended' && this.latest.end === 'complete' ? undefined : this.origin),
     });
     this.closeButton.focus();
   }
@@ -129,8 +134,6 @@ class SubtreeDialog {
   }
 
   async run() {
-    const keepPage = (/** @type {Event} */ event) => event.preventDefault(); // leaving the page stops the edit
-    addEventListener('beforeunload', keepPage);
     const { fingerprint, totals: confirmed } = this.latest;
     this.step = 'running';
     this.outdatedCount = undefined;
@@ -139,7 +142,6 @@ class SubtreeDialog {
     this.draw();
     this.stopButton.focus();
     await this.follow(this.everything.checked ? { scope: 'everything' } : { scope: 'unchanged', fingerprint });
-    removeEventListener('beforeunload', keepPage);
     if (this.latest.end === 'changed' && this.isStopWanted) this.latest.end = 'stopped';
     const { end, totals } = this.latest;
     if (end === 'changed') {
@@ -149,7 +151,7 @@ class SubtreeDialog {
     this.step = 'ended';
     if (this.deletes() && end === 'complete' && totals && !keptCount(totals)) location.hash = treeHash(parentOf(this.edit.path));
     edits.dispatchEvent(new Event('saved'));
-    this.show(); // the browser may have closed the dialog, but the result must be seen
+    this.show();
   }
 
   /**
@@ -179,7 +181,7 @@ class SubtreeDialog {
       if (!this.latest.end) throw new Error(say('gone'));
       if (this.latest.error) this.failure.textContent = explain(new Refused(0, this.latest.reason));
     } catch (e) {
-      this.latest.end = how.preview || (e instanceof Refused && e.reason !== 'outcome') ? 'failed' : 'lost';
+      this.latest.end = how.preview || (e instanceof Refused && !isOutcomeUnknown(e)) ? 'failed' : 'lost';
       this.failure.textContent = e instanceof Refused ? explain(e) : say('gone');
     }
   }
@@ -266,7 +268,7 @@ export function openSubtreeRemover({ path, stat }) {
   new SubtreeDialog({ do: 'delete', path, czxid: stat.czxid }).preview();
 }
 
-/** @type {(znode: Znode, acl: ACLEntry[], hadAuth: boolean) => void} */
-export function openSubtreeACL({ path, stat }, acl, hadAuth) {
-  new SubtreeDialog({ do: 'acl', path, acl, czxid: stat.czxid, aversion: stat.aversion }, hadAuth).preview();
+/** @type {(znode: Znode, acl: ACLEntry[], hadAuth: boolean, origin: View) => void} */
+export function openSubtreeACL({ path, stat }, acl, hadAuth, origin) {
+  new SubtreeDialog({ do: 'acl', path, acl, czxid: stat.czxid, aversion: stat.aversion }, hadAuth, origin).preview();
 }

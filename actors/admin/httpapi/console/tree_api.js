@@ -2,7 +2,7 @@
 import { currentUser } from './login.js';
 import { element, say } from './page.js';
 import { nameOf } from './paths.js';
-import { ask, commandURL, exchange, NoAnswer, posting, readJSON, Refused, request, send } from './requests.js';
+import { ask, commandURL, exchange, isOutcomeUnknown, NoAnswer, posting, readJSON, Refused, request, send } from './requests.js';
 
 /**
  * @typedef {{scheme: string, id: string, perms: string, password?: string}} ACLEntry
@@ -10,7 +10,8 @@ import { ask, commandURL, exchange, NoAnswer, posting, readJSON, Refused, reques
  * @typedef {{czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number, cversion: number, aversion: number,
  *   ephemeral_owner: string | number, data_length: number, num_children: number}} Stat
  * @typedef {{path: string, kind: string, data: string | null, stat: Stat, acl: ACLEntry[], holders?: Holder[], may?: string[],
- *   children: string[], child_details: Omit<Summary, 'name'>[]}} Znode It has only its first children.
+ *   children: string[], child_details: Omit<Summary, 'name'>[], child_acl?: ACLEntry[]}} Znode It has only its first children. It has
+ *   no child_acl if its ACL cannot be copied.
  * @typedef {{name: string, kind?: string, data_length: number, num_children: number}} Summary It has no kind if the znode is unreadable.
  * @typedef {{path: string, filter: string, stamp: string, summarize: string[], omit_names?: boolean}} ListingRequest
  * @typedef {{state: 'listed' | 'unchanged' | 'missing' | 'unreadable', stamp: string, names?: string[], matching: number,
@@ -27,7 +28,7 @@ import { ask, commandURL, exchange, NoAnswer, posting, readJSON, Refused, reques
  * @typedef {{run?: string, phase?: string, totals?: SubtreeTotals, end?: string, error?: string, reason?: string,
  *   fingerprint?: string, acls?: ACLChanges}} SubtreeEvent
  * @typedef {{do: 'create' | 'set' | 'acl' | 'delete', path: string, data?: string, acl?: ACLEntry[], version?: number,
- *   seen?: string, czxid: string, aversion?: number}} Edit Its czxid and aversion are those of the znode seen, by default of path.
+ *   seen?: string, czxid?: string, aversion?: number}} Edit Its czxid and aversion are those of the znode seen, by default of path.
  */
 
 const maxPaneChildren = 50;
@@ -141,33 +142,36 @@ export const edits = new EventTarget();
 /** conflicts has the codes that an edit gets if it has been applied before: BadVersion, NodeExists and NoNode. */
 const conflicts = ['-103', '-110', '-101'];
 
-let unresolved = { text: '', id: '' }; // the last edit whose outcome is unknown
+/** An EditSaver belongs to one dialog or editor. Only there is the same edit a repetition, and not a new wish. */
+export class EditSaver {
+  unresolved = { text: '', id: '' }; // the last edit whose outcome is unknown
 
-/**
- * saveEdit returns only if the edit is applied, and reports a refusal only if it is not. Otherwise its error has the reason
- * "outcome".
- * @param {Edit} edit
- */
-export async function saveEdit(edit) {
-  const text = JSON.stringify(edit);
-  let mayBeApplied = text === unresolved.text;
-  const id = mayBeApplied ? unresolved.id : newEditID();
-  const attempt = () => send('znode', { ...edit, id });
-  try {
-    await attempt().catch((e) => {
-      if (!(e instanceof NoAnswer) || e.isTimeout) throw e;
-      mayBeApplied = true;
-      return attempt(); // the server remembers the outcome
-    });
-  } catch (e) {
-    const isRefusal = e instanceof Refused && e.reason !== 'outcome';
-    const answersForAll = isRefusal && [403, 409].includes(e.status) && !conflicts.includes(e.reason);
-    if (isRefusal && (!mayBeApplied || answersForAll)) throw e;
-    unresolved = { text, id };
-    if ((e instanceof NoAnswer && e.isTimeout) || !await isApplied(edit)) throw new Refused(503, 'outcome');
+  /**
+   * save returns only if the edit is applied, and reports a refusal only if it is not. Otherwise its error has the reason
+   * "outcome".
+   * @param {Edit} edit
+   */
+  async save(edit) {
+    const text = JSON.stringify(edit);
+    let mayBeApplied = text === this.unresolved.text;
+    const id = mayBeApplied ? this.unresolved.id : newEditID();
+    const attempt = () => send('znode', { ...edit, id });
+    try {
+      await attempt().catch((e) => {
+        if (!(e instanceof NoAnswer) || e.isTimeout) throw e;
+        mayBeApplied = true;
+        return attempt(); // the server remembers the outcome
+      });
+    } catch (e) {
+      const isRefusal = e instanceof Refused && !isOutcomeUnknown(e);
+      const answersForAll = isRefusal && [403, 409].includes(e.status) && !conflicts.includes(e.reason);
+      if (isRefusal && (!mayBeApplied || answersForAll)) throw e;
+      this.unresolved = { text, id };
+      if ((e instanceof NoAnswer && e.isTimeout) || !await isApplied(edit)) throw new Refused(503, 'outcome');
+    }
+    this.unresolved = { text: '', id: '' };
+    edits.dispatchEvent(new Event('saved'));
   }
-  unresolved = { text: '', id: '' };
-  edits.dispatchEvent(new Event('saved'));
 }
 
 /**

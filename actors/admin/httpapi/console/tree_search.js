@@ -1,5 +1,5 @@
 // The search box. Its results take the place of the tree until they are closed.
-import { inputByID, setText } from './dom.js';
+import { decodedMark, inputByID, setText } from './dom.js';
 import { Feed } from './feed.js';
 import { currentLogin, logins } from './login.js';
 import { byID, element, moment, number, say, stored, treeHash } from './page.js';
@@ -8,7 +8,7 @@ import { explain, Refused } from './requests.js';
 import { askedNames, edits, listChildren, search } from './tree_api.js';
 
 /** @import { Match, Totals } from './tree_api.js' */
-/** @typedef {{controller: AbortController, root: string, at: number, totals: Totals, end: string, error: string}} Search */
+/** @typedef {{controller: AbortController, root: string, at: number, found: number, totals: Totals, end: string, error: string}} Search */
 
 /** @type {Search | null} */
 let current = null;
@@ -17,25 +17,52 @@ let hasSearched = false;
 
 const results = byID('search-results');
 
-/** vanished returns the results that have been deleted since the search, or that the user may no longer read. */
-async function vanished() {
-  const links = [...results.querySelectorAll('a')].filter((link) => link.dataset.path !== '/');
+/** @typedef {'readable' | 'unreadable' | 'gone'} Access A znode is gone if it is deleted, or not even its name may be seen. */
+
+/** @type {(path: string, summarize?: string[]) => import('./tree_api.js').ListingRequest} */
+const withoutNames = (path, summarize = []) => ({ path, filter: '', stamp: '', omit_names: true, summarize });
+
+/** checkAccess returns what the user can still see of each result. */
+async function checkAccess() {
+  const links = [...results.querySelectorAll('a')];
   const paths = links.map((link) => link.dataset.path ?? '');
-  const requests = [...new Set(paths.map(parentOf))].map((parent) => (
-    { path: parent, filter: '', stamp: '', omit_names: true, summarize: paths.filter((path) => parentOf(path) === parent).map(nameOf) }));
-  const listings = await listChildren(requests);
-  const gone = new Set(requests.flatMap(({ path, summarize }, i) => {
-    const { state, summaries = [] } = listings[i];
-    const readable = new Set(summaries.filter((summary) => summary.kind).map((summary) => summary.name));
-    return state === 'unreadable' ? [] : askedNames(summarize).filter((name) => !readable.has(name)).map((name) => childOf(path, name));
-  }));
-  return links.filter((_, i) => gone.has(paths[i]));
+  const children = paths.filter((path) => path !== '/');
+  const parents = [...new Set(children.map(parentOf))].map((parent) => withoutNames(parent, children.filter((path) => parentOf(path) === parent).map(nameOf)));
+  /** @type {Map<string, Access>} */
+  const access = new Map();
+  const unlistable = new Set();
+  (await listChildren(parents)).forEach(({ state, summaries = [] }, i) => {
+    const { path, summarize } = parents[i];
+    if (state === 'unreadable') unlistable.add(path);
+    else askedNames(summarize).forEach((name) => access.set(childOf(path, name), 'gone'));
+    for (const { name, kind } of summaries) access.set(childOf(path, name), kind ? 'readable' : 'unreadable');
+  });
+  const others = paths.filter((path) => !access.has(path)); // a znode may be readable below a parent that is not
+  (await listChildren(others.map((path) => withoutNames(path)))).forEach(({ state }, i) => {
+    const isGone = state === 'missing' || (state === 'unreadable' && unlistable.has(parentOf(others[i])));
+    if (isGone) access.set(others[i], 'gone');
+    else access.set(others[i], state === 'unreadable' ? state : 'readable');
+  });
+  return links.map((link, i) => ({ link, access: access.get(paths[i]) }));
+}
+
+/** @param {{link: HTMLElement, access?: Access}} result */
+function applyAccess({ link, access }) {
+  const mark = link.querySelector('.unreadable');
+  if (access === 'gone') {
+    link.parentElement?.remove();
+  } else if (access === 'readable') {
+    mark?.remove();
+  } else if (!mark) {
+    link.querySelector('small')?.remove();
+    link.append(element('small', { class: 'unreadable', 'data-word': 'unreadable' }, say('unreadable')));
+  }
 }
 
 const pruning = new Feed({
-  ask: vanished,
-  draw(links) {
-    for (const link of links) link.parentElement?.remove();
+  ask: checkAccess,
+  draw(all) {
+    all.forEach(applyAccess);
     const first = results.querySelector('a');
     if (first && !results.querySelector('[tabindex="0"]')) first.tabIndex = 0;
     drawStatus();
@@ -90,12 +117,13 @@ function drawStatus() {
   byID('search').hidden = !current;
   byID('browser').hidden = Boolean(current);
   if (!current) return;
-  const { totals, end, error, root, at } = current;
+  const { totals, end, error, root, at, found } = current;
   if (end && document.activeElement === byID('search-stop')) byID('search-close').focus();
   byID('search-stop').hidden = Boolean(end);
   byID('search-state').className = !end || end === 'complete' ? '' : 'warn';
   setText(byID('search-state'), say(`search ${end || 'running'}`, end === 'match_limit' ? number(totals.matches) : error || root));
-  setText(byID('search-totals'), say('searchTotals', number(results.childElementCount), number(totals.searched), moment(at)));
+  const removed = found > results.childElementCount ? ` ${say('searchRemoved', number(found - results.childElementCount))}` : '';
+  setText(byID('search-totals'), say('searchTotals', number(found), number(totals.searched), moment(at)) + removed);
   setText(byID('search-unreadable'), totals.unreadable ? say('searchUnreadable', number(totals.unreadable)) : '');
 }
 
@@ -109,8 +137,8 @@ function highlight(text, wanted) {
 
 /** @type {(match: Match, wanted: string) => HTMLElement} */
 function drawMatch({ path, excerpt }, wanted) {
-  const link = element('a', { href: treeHash(path), 'data-path': path, tabindex: results.firstChild ? '-1' : '0' },
-    highlight(path.split('/').map(decodeName).join('/'), wanted));
+  const names = path.split('/').slice(1).flatMap((name) => [stored('/'), ...decodedMark(name), highlight(decodeName(name), wanted)]);
+  const link = element('a', { href: treeHash(path), title: path, 'data-path': path, tabindex: results.firstChild ? '-1' : '0' }, ...names);
   if (excerpt) link.append(element('small', null, highlight(excerpt, wanted)));
   return element('li', null, link);
 }
@@ -119,7 +147,7 @@ async function startSearch() {
   closeSearch();
   const wanted = { path: typedPath(inputByID('search-root').value), text: inputByID('search-text').value, by: inputByID('search-by').value };
   /** @type {Search} */
-  const mine = { controller: new AbortController(), root: wanted.path, at: Date.now(), totals: { searched: 0, matches: 0, unreadable: 0 }, end: '', error: '' };
+  const mine = { controller: new AbortController(), root: wanted.path, at: Date.now(), found: 0, totals: { searched: 0, matches: 0, unreadable: 0 }, end: '', error: '' };
   current = mine;
   hasSearched = true;
   pruning.start();
@@ -127,7 +155,10 @@ async function startSearch() {
   try {
     for await (const event of search(wanted, mine.controller.signal)) {
       if (mine.end) return;
-      if (event.match) results.append(drawMatch(event.match, wanted.text));
+      if (event.match) {
+        results.append(drawMatch(event.match, wanted.text));
+        mine.found++;
+      }
       mine.totals = event.totals ?? mine.totals;
       mine.end = event.end ?? '';
       mine.error = mine.end === 'failed' ? say(currentLogin().missing_schemes ? 'why scheme' : 'why away') : '';

@@ -1,6 +1,6 @@
 // The left pane of the Tree page. Only the rows in sight are in the document, so 100,000 children cost no more than 100. The
 // focus stays on the tree itself, because a row may leave the document at any time.
-import { redraw, znodeName } from './dom.js';
+import { decodedMark, redraw, znodeName } from './dom.js';
 import { byID, bytes, element, number, say, treeHash } from './page.js';
 import { decodeName, isWithin, lineage, nameOf, parentOf } from './paths.js';
 
@@ -158,13 +158,12 @@ export class TreeView {
     e.ariaSelected = String(path === this.model.selected);
     e.ariaExpanded = this.model.hasChildren(path) ? String(this.model.branches.has(path)) : null;
     const name = note ? say(note.word, number(note.count)) : decodeName(nameOf(path)) || '/';
-    const isDecoded = !note && depth > 0 && name !== nameOf(path);
     const badge = this.listener.badgeOf(path);
     const facts = this.factsOf(path);
     e.title = name;
     redraw(e, [name, badge, facts], () => [
       element('span', { class: 'twisty', 'aria-hidden': 'true' }),
-      ...(isDecoded ? [element('abbr', { class: 'badge', title: say('isDecoded') }, '%')] : []),
+      ...decodedMark(nameOf(path)),
       znodeName(name),
       ...(badge ? [element('span', { class: `badge ${badge}` }, say(badge))] : []),
       element('span', { class: 'details' }, facts),

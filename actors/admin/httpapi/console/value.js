@@ -15,6 +15,7 @@ const maxIndent = 32; // levels; without a limit, deep nesting would make the fo
 // JSON with more levels, or more objects and arrays, is treated as text, because parsing it would block the page.
 const maxDepth = 1000;
 const maxContainers = 200000;
+const maxEditedLines = 200000; // a text area with more blocks the page
 const bom = '\ufeff';
 
 /**
@@ -193,6 +194,16 @@ export function formatJSON(text, maxLength) {
  */
 export const firstLines = (text, maxLines) => text.split('\n', maxLines).join('\n');
 
+/** @param {string} text */
+export const hasTooManyLines = (text) => firstLines(text, maxEditedLines).length < text.length;
+
+/**
+ * isEditable reports whether a value fits the editor, as text or else in hexadecimal. A few kilobytes of gzip can unpack to
+ * millions of lines.
+ * @param {Value} value
+ */
+export const isEditable = ({ content, text }) => !hasTooManyLines(text ?? '') || content.length / 16 < maxEditedLines;
+
 /** @param {Bytes} data */
 const inRows = (data) => Array.from({ length: Math.ceil(data.length / 16) }, (_, row) => [...data.subarray(16 * row, 16 * row + 16)]);
 
@@ -227,7 +238,7 @@ function fromHex(text) {
  */
 export function editable({ content, text }) {
   const lineEnds = new Set(text?.match(/\r\n|\r|\n/g));
-  if (text === null || text.includes('\x1b') || lineEnds.size > 1) {
+  if (text === null || text.includes('\x1b') || lineEnds.size > 1 || hasTooManyLines(text)) {
     return { isHex: true, text: inRows(content).map(hexDigits).join('\n'), toBytes: fromHex };
   }
   const [lineEnd = '\n'] = lineEnds;

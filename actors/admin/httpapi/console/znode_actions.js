@@ -1,40 +1,15 @@
-// Creating, deleting and exporting znodes.
+// Deleting and exporting znodes.
 import { openDialog } from './dialog.js';
-import { verbatim } from './dom.js';
-import { byID, element, say, treeHash } from './page.js';
-import { childOf, parentOf } from './paths.js';
-import { explain, Refused } from './requests.js';
-import { downloadSubtree, saveEdit } from './tree_api.js';
-import { encodeValue } from './value.js';
+import { byID, say, treeHash } from './page.js';
+import { parentOf } from './paths.js';
+import { explain } from './requests.js';
+import { downloadSubtree, EditSaver } from './tree_api.js';
 
 /** @import { Znode } from './tree_api.js' */
 
-const noNode = '-101'; // ZooKeeper's error code
-
-/** @param {Znode} parent */
-export function openCreator({ path, stat }) {
-  const name = element('input', { ...verbatim, id: 'new-name', required: '' });
-  const area = element('textarea', { ...verbatim, id: 'new-data', rows: '8' });
-  openDialog({
-    title: say('newChild'),
-    about: path,
-    action: say('create'),
-    notes: [say('parentACL')],
-    fields: [element('label', { for: 'new-name' }, say('name')), name, element('label', { for: 'new-data' }, say('data')), area],
-    hasDraft: () => Boolean(name.value || area.value),
-    async act() {
-      const child = childOf(path, name.value);
-      const data = await encodeValue(new TextEncoder().encode(area.value), 'none');
-      await saveEdit({ do: 'create', path: child, data, seen: path, czxid: stat.czxid, aversion: stat.aversion }).catch((e) => {
-        throw e instanceof Refused && e.reason === noNode ? new Error(say('noParent', parentOf(child))) : e;
-      });
-      location.hash = treeHash(child);
-    },
-  });
-}
-
 /** @param {Znode} znode */
 export function openRemover({ path, stat }) {
+  const saver = new EditSaver();
   openDialog({
     title: say('sureDelete'),
     about: path,
@@ -42,7 +17,7 @@ export function openRemover({ path, stat }) {
     dangerous: true,
     notes: [say('noWayBack')],
     async act() {
-      await saveEdit({ do: 'delete', path, version: stat.version, czxid: stat.czxid, aversion: stat.aversion });
+      await saver.save({ do: 'delete', path, version: stat.version, czxid: stat.czxid, aversion: stat.aversion });
       location.hash = treeHash(parentOf(path));
     },
     onDone: () => byID('znodes').focus(),

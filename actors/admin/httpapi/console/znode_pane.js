@@ -1,14 +1,15 @@
 // The right pane of the Tree page: the selected znode, or its editor.
 import { openACLForm } from './acl_form.js';
-import { button, redraw, setText, znodeName } from './dom.js';
+import { button, decodedMark, redraw, setText, znodeName } from './dom.js';
 import { Editor, editors } from './editor.js';
 import { currentLogin } from './login.js';
+import { openCreator } from './new_child.js';
 import { byID, bytes, chooseLanguage, definitions, element, moment, number, say, sessionName, stored, treeHash } from './page.js';
 import { childOf, decodeName, isWithin, lineage, nameOf } from './paths.js';
 import { openSubtreeRemover } from './subtree_dialog.js';
 import { summaryText } from './tree_view.js';
-import { decodeValue, firstLines, formatJSON, hexDump, isJSON } from './value.js';
-import { download, openCreator, openRemover } from './znode_actions.js';
+import { decodeValue, firstLines, formatJSON, hexDump, isEditable, isJSON } from './value.js';
+import { download, openRemover } from './znode_actions.js';
 
 /** @import { Holder, Znode } from './tree_api.js' */
 /** @import { Value } from './value.js' */
@@ -16,7 +17,6 @@ import { download, openCreator, openRemover } from './znode_actions.js';
 
 const maxDrawnCharacters = 256 << 10; // laying out more would block the page at each change
 const maxDrawnLines = 20000;
-const maxEditedLines = 200000; // a few kilobytes of gzip can unpack to millions
 const maxDrawnBytes = 64 << 10; // of a hex dump
 
 let path = '';
@@ -85,7 +85,8 @@ function crumbs() {
 /** @param {Znode} znode */
 function childItems({ children, child_details: details, stat }) {
   const items = children.map((name, i) => element('li', null,
-    element('a', { href: treeHash(childOf(path, name)), title: decodeName(name) }, znodeName(decodeName(name)), element('span', { class: 'note' }, summaryText(details[i])))));
+    element('a', { href: treeHash(childOf(path, name)), title: decodeName(name) },
+      ...decodedMark(name), znodeName(decodeName(name)), element('span', { class: 'note' }, summaryText(details[i])))));
   const more = stat.num_children - children.length;
   return more > 0 ? [...items, element('li', { class: 'note' }, say('moreInTree', number(more)))] : items;
 }
@@ -109,8 +110,7 @@ function tools({ may, kind, stat }) {
 
 function openEditor() {
   if (!shown) return;
-  const text = shown.value.text ?? '';
-  if (firstLines(text, maxEditedLines).length < text.length) {
+  if (!isEditable(shown.value)) {
     setText(byID('tool-failure'), say('tooManyLines'));
     return;
   }
