@@ -16,7 +16,7 @@ func TestTroubleshooting_DocumentedCommandsAnswerADevelopersQuestions(t *testing
 	for _, heading := range []string{"## What does my application send, and what fails?", "## Why NoAuth?", "## Why did my watch not fire?"} {
 		script += ": > notes\n" + strings.TrimSpace(substitute(t, commandsOf(t, "troubleshooting", heading), " --for 10s", "")) + ` 2> notes > lines &
 until grep -q tracing notes; do kill -0 $!; sleep 0.1; done
-printf 'get /app/confg\ncreate /app/billing/run\nget -w /app/config\n' | troupe cli --auth digest:web:pw || true
+printf 'get /app/confg\ncreate /app/billing/run x auth::cdrwa\nget -w /app/config\n' | troupe cli --auth digest:web:pw || true
 kill $!
 wait $!
 cat lines
