@@ -43,8 +43,6 @@ type aclOutcome struct {
 	hasUnknownChildren bool
 }
 
-type aclEntry = treewalk.Entry[aclOutcome]
-
 // subtreeACL sets the ACL of a subtree. It lists a znode only after the change, because until then other clients may create
 // children. If the new ACL keeps the caller from listing, a staging ACL comes first, which also has the previous permissions
 // to read and administer.
@@ -54,8 +52,8 @@ type subtreeACL struct {
 	acl     []wire.ACL
 	version int32
 
-	mayList bool      // the caller may list a znode that has the new ACL
-	probed  *aclEntry // the leaf that has got the new ACL before the walk; nil if there is none
+	mayList bool                        // the caller may list a znode that has the new ACL
+	probed  *treewalk.Entry[aclOutcome] // the leaf that has got the new ACL before the walk; nil if there is none
 }
 
 func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) error {
@@ -76,7 +74,7 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 	}
 	refused := 0
 	var unlisted error
-	err = treewalk.Walk(&aclEntry{Path: path}, walkBatchSize, s.change, func(e *aclEntry) error {
+	err = treewalk.Walk(&treewalk.Entry[aclOutcome]{Path: path}, walkBatchSize, s.change, func(e *treewalk.Entry[aclOutcome]) error {
 		if e.Value.set != nil && (e.Path == path || !errors.Is(e.Value.set, wire.NoNode)) {
 			c.warn(fmt.Sprint(zkCliError(e.Value.set, e.Path)))
 			refused++
@@ -102,7 +100,7 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 // probe sets the ACL of one leaf, to learn whether the caller can still list it. Only the server knows that, since the caller
 // may be a super user, and staging without need would raise every ACL version twice.
 func (s *subtreeACL) probe(root string) error {
-	leaf := []*aclEntry{{Path: root}}
+	leaf := []*treewalk.Entry[aclOutcome]{{Path: root}}
 	for {
 		if err := s.list(leaf); err != nil || leaf[0].Value.list != nil {
 			return err
@@ -110,7 +108,7 @@ func (s *subtreeACL) probe(root string) error {
 		if len(leaf[0].Value.names) == 0 {
 			break
 		}
-		leaf[0] = &aclEntry{Path: childPath(leaf[0].Path, slices.Max(leaf[0].Value.names))} // a queue's last is the least likely to go
+		leaf[0] = &treewalk.Entry[aclOutcome]{Path: childPath(leaf[0].Path, slices.Max(leaf[0].Value.names))} // a queue's last is the least likely to go
 	}
 	if err := s.setFinal(leaf); err != nil || leaf[0].Value.set != nil {
 		return err
@@ -125,8 +123,8 @@ func (s *subtreeACL) probe(root string) error {
 }
 
 // change gives a batch of znodes the new ACL, and adds their children to the walk.
-func (s *subtreeACL) change(batch []*aclEntry) error {
-	pending := slices.DeleteFunc(slices.Clone(batch), func(e *aclEntry) bool {
+func (s *subtreeACL) change(batch []*treewalk.Entry[aclOutcome]) error {
+	pending := slices.DeleteFunc(slices.Clone(batch), func(e *treewalk.Entry[aclOutcome]) bool {
 		isProbed := s.probed != nil && e.Path == s.probed.Path
 		if isProbed && !s.mayList {
 			e.Value = s.probed.Value
@@ -148,10 +146,10 @@ func (s *subtreeACL) change(batch []*aclEntry) error {
 	return err
 }
 
-func (s *subtreeACL) list(batch []*aclEntry) error {
-	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+func (s *subtreeACL) list(batch []*treewalk.Entry[aclOutcome]) error {
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		return []wire.Request{&wire.GetChildren{Path: e.Path, WithStat: true}}
-	}, func(e *aclEntry, reply client.Reply) {
+	}, func(e *treewalk.Entry[aclOutcome], reply client.Reply) {
 		var body wire.Body
 		body, e.Value.list = reply.Body()
 		if children, ok := body.(*wire.NamesStatReply); ok {
@@ -163,10 +161,10 @@ func (s *subtreeACL) list(batch []*aclEntry) error {
 }
 
 // stage ignores refusals. The final change meets them too, or notices the children that were created for lack of staging.
-func (s *subtreeACL) stage(batch []*aclEntry) error {
-	err := treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+func (s *subtreeACL) stage(batch []*treewalk.Entry[aclOutcome]) error {
+	err := treewalk.Pipeline(s.ctx, s.conn, batch, func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		return []wire.Request{&wire.GetACL{Path: e.Path}}
-	}, func(e *aclEntry, reply client.Reply) {
+	}, func(e *treewalk.Entry[aclOutcome], reply client.Reply) {
 		body, _ := reply.Body()
 		if previous, ok := body.(*wire.ACLReply); ok {
 			e.Value.previous = previous.ACL
@@ -178,7 +176,7 @@ func (s *subtreeACL) stage(batch []*aclEntry) error {
 	if err != nil {
 		return err
 	}
-	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		staging := slices.Clone(s.acl)
 		for _, entry := range e.Value.previous {
 			if entry.Perms &= wire.PermRead | wire.PermAdmin; entry.Perms != 0 {
@@ -189,17 +187,17 @@ func (s *subtreeACL) stage(batch []*aclEntry) error {
 			return nil
 		}
 		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: staging, Version: s.version}}
-	}, func(e *aclEntry, reply client.Reply) { e.Value.isStaged = reply.Err() == nil })
+	}, func(e *treewalk.Entry[aclOutcome], reply client.Reply) { e.Value.isStaged = reply.Err() == nil })
 }
 
-func (s *subtreeACL) setFinal(batch []*aclEntry) error {
-	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *aclEntry) []wire.Request {
+func (s *subtreeACL) setFinal(batch []*treewalk.Entry[aclOutcome]) error {
+	return treewalk.Pipeline(s.ctx, s.conn, batch, func(e *treewalk.Entry[aclOutcome]) []wire.Request {
 		version := s.version
 		if e.Value.isStaged && version != client.AnyVersion {
 			version++
 		}
 		return []wire.Request{&wire.SetACL{Path: e.Path, ACL: s.acl, Version: version}}
-	}, func(e *aclEntry, reply client.Reply) {
+	}, func(e *treewalk.Entry[aclOutcome], reply client.Reply) {
 		var body wire.Body
 		body, e.Value.set = reply.Body()
 		if changed, ok := body.(*wire.StatReply); ok && e.Value.isListed && !e.Value.isStaged {
