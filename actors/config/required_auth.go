@@ -57,5 +57,5 @@ func (c *Config) AdminPortSkipsCertificates() bool {
 	plaintextIsLocal := s.Only || s.Port != 0 && membership.IsLoopback(c.ClientAddress)
 	clientsNeedOne := plaintextIsLocal && s.ClientAuth == tls.RequireAndVerifyClientCert
 	callersNeedOne := h != nil && h.Only && h.NeedCert
-	return c.ExposesAdminPort() && clientsNeedOne && !callersNeedOne
+	return c.ExposesAdminPort() && clientsNeedOne && !callersNeedOne && !c.Admin.ProbesOnly
 }

@@ -108,8 +108,10 @@ type Rules struct {
 	SuperUserSchemes []string
 	// HasGrants reports whether clients are confined to subtrees. ACLs then say nothing about who may see a znode.
 	HasGrants bool
-	SkipACL   bool
-	RootACL   []wire.ACL // the ACL of the root znode
+	// ProbesOnly reports whether the operator has reserved the admin server for super users.
+	ProbesOnly bool
+	SkipACL    bool
+	RootACL    []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
 	// StatsResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
@@ -126,6 +128,8 @@ func (r Rules) AdmissionRefusal(c Caller) (why string) {
 	switch {
 	case r.HasGrants && !c.isSuperUser():
 		return "Not authorized: with grants (authProvider.grants), only " + r.SuperUser() + " may see znodes or administer on the admin port"
+	case r.ProbesOnly && !c.isSuperUser():
+		return "Not authorized: with admin.probesOnly=true, this needs " + r.SuperUser()
 	case r.AuthRequiredByKey != "" && !c.Authenticated:
 		return "Not authorized: " + r.AuthRequiredByKey + " requires clients to authenticate, so this command requires authentication too"
 	case c.isSuperUser(), c.Channel == ChannelAdminCertificate:

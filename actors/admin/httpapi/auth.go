@@ -107,6 +107,7 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		SuperUsersOnly:      c.Admin.SuperUsersOnly,
 		SuperUserSchemes:    c.WithCurrentCredentials().SuperUserSchemes(),
 		HasGrants:           c.Grants != nil,
+		ProbesOnly:          c.Admin.ProbesOnly,
 		SkipACL:             d.SkipACL,
 		RootACL:             d.RootACL,
 		HasPrivateZnodes:    d.HasPrivateZnodes,
@@ -117,6 +118,10 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
 // CREDENTIAL". The schemes are those of the client port; ip and x509 need no credential.
 func (s *authService) identify(q *commandRequest) (status int, why string) {
+	if c, isAdmitted := q.Context().Value(admittedCallerKey{}).(access.Caller); isAdmitted {
+		q.caller = c
+		return http.StatusOK, ""
+	}
 	q.caller = s.connectionIdentity(q.Request)
 	header := q.Header.Get("Authorization")
 	scheme, credential, given := strings.Cut(header, " ")
