@@ -23,6 +23,8 @@ func (noCredentials) Bind(cmd *cobra.Command) {
 	cmd.Flags().Bool("tls", false, "")
 	cmd.Flags().String("auth", "", "")
 }
+func (noCredentials) Select(servers string, _ io.Writer) (string, error) { return servers, nil }
+
 func (noCredentials) ClientOptions(io.Writer) (client.Options, error) { return client.Options{}, nil }
 
 func TestNew_RefusesBadFlags(t *testing.T) {

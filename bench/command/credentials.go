@@ -15,6 +15,8 @@ import (
 type CredentialFlags interface {
 	// Bind adds the flags to a command. One of them is --tls.
 	Bind(*cobra.Command)
+	// Select lets the credentials of a context apply, if these servers are its own.
+	Select(servers string, errs io.Writer) (string, error)
 	// ClientOptions returns the options that the flags select. Warnings and prompts go to errs.
 	ClientOptions(errs io.Writer) (client.Options, error)
 }
@@ -31,6 +33,9 @@ func bindCredentials(cmd *cobra.Command, credentials CredentialFlags, o *load.Op
 	cmd.Flags().AddFlagSet(shared.Flags())
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.ExternalServers != "" {
+			if _, err := credentials.Select(o.ExternalServers, cmd.ErrOrStderr()); err != nil {
+				return err
+			}
 			o.ClientOptions, err = credentials.ClientOptions(cmd.ErrOrStderr())
 			return err
 		}

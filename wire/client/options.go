@@ -68,6 +68,8 @@ type Options struct {
 	// OnEvent is called with every watch event, in order with the replies. It runs on the goroutine of
 	// the callbacks and must not block.
 	OnEvent func(wire.WatchEvent)
+	// OnWrite, if not nil, is called before each request that may change a znode or the membership.
+	OnWrite func()
 }
 
 // ParseServers parses a connect string, "host:port,host:port/chroot". Ports may be left out.

@@ -66,6 +66,9 @@ func newWaiter() *waiter {
 // submit queues a request. If direct is true and no other goroutine is writing, the caller writes it to the socket;
 // otherwise the writer goroutine does.
 func (c *Conn) submit(req wire.Request, done func(Reply), direct bool) error {
+	if op := req.Op(); c.opts.OnWrite != nil && op.IsWrite() && op != wire.OpCloseSession {
+		c.opts.OnWrite()
+	}
 	req = addChroot(c.opts.Chroot, req)
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -102,6 +102,10 @@ func New() *cobra.Command {
 					return output.WithCode(output.InvalidConfig, err)
 				}
 			}
+			var err error
+			if s.server, err = login.Select(s.server, cmd.ErrOrStderr()); err != nil {
+				return err
+			}
 			if err := s.client.prepare(&login, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
@@ -111,7 +115,6 @@ func New() *cobra.Command {
 					s.hasServersCredentials = true
 				}
 			}
-			var err error
 			s.server, err = target.ClientServers(cmd.Context(), s.server, &remote.Identity{TLS: s.client.tls})
 			if err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire/client"
+	"troupe/wire/credentials"
 	"troupe/wire/properties"
 )
 
@@ -24,6 +25,8 @@ type javaConfig struct {
 	addAuth        []string                                  // credentials for each new session, as scheme:credential
 	tls            func(host string) *tls.Config             // nil for no TLS
 	properties     map[string]string
+	onWrite        func()
+	context        *credentials.Context // whose credentials these are; nil for none
 }
 
 const (
@@ -86,5 +89,11 @@ func (c *javaConfig) prepare(flags *remote.Flags, errs io.Writer) error {
 	var o client.Options
 	o, c.addAuth = id.ClientOptions()
 	c.login, c.tls = o.Login, o.TLS
+	c.onWrite = o.OnWrite
+	c.context = flags.Context()
 	return nil
+}
+
+func (c *javaConfig) dropCredentials() {
+	*c = javaConfig{maxFrame: c.maxFrame, requestTimeout: c.requestTimeout, properties: c.properties}
 }

@@ -108,6 +108,10 @@ func (s *shell) connect(ctx context.Context, server string) error {
 	if s.hasServersCredentials && server != s.server {
 		s.client.login, s.client.tls, s.hasServersCredentials = nil, nil, false
 	}
+	if c := s.client.context; c != nil && !c.HasAddresses(servers) {
+		s.out.printError("warning: the credentials of the context " + c.Path + " are dropped, because they are for " + c.Server)
+		s.client.dropCredentials()
+	}
 	if chroot != s.chroot {
 		s.workingPath = ""
 	}
@@ -115,7 +119,7 @@ func (s *shell) connect(ctx context.Context, server string) error {
 	s.state.Store(int32(client.Connecting))
 	s.session, err = client.Open(client.Options{Servers: servers, Chroot: chroot, SessionTimeout: s.timeout,
 		FallbackDelay: client.RecommendedFallbackDelay, ReadOnly: s.readOnly, MaxFrame: s.client.maxFrame,
-		Login: s.client.login, TLS: s.client.tls, OnEvent: s.event}, s.onStateChange)
+		Login: s.client.login, TLS: s.client.tls, OnEvent: s.event, OnWrite: s.client.onWrite}, s.onStateChange)
 	return err
 }
 

@@ -35,25 +35,32 @@ func (s *Script) cli(ctx context.Context, args []string) int {
 
 // zkCliServer returns the server that zkCli's arguments name, and whether they contain a command.
 func zkCliServer(args []string) (server string, command bool) {
-	server = cmp.Or(os.Getenv(remote.ServerVariable), "localhost:2181")
+	contextFile := ""
 	valued := []string{"-server", "-timeout", "-client-configuration"}
 	for _, name := range remote.FlagsWithValue {
 		valued = append(valued, "-"+name)
 	}
-	for i := 0; i < len(args); i++ {
+	for i := 0; i < len(args) && !command; i++ {
 		name, value, inOne := strings.Cut("-"+strings.TrimLeft(args[i], "-"), "=")
 		switch {
 		case !strings.HasPrefix(args[i], "-"):
-			return server, true
+			command = true
+			continue
 		case slices.Contains(valued, name) && !inOne && i+1 < len(args):
 			i++
 			value = args[i]
 		}
-		if name == "-server" {
+		switch name {
+		case "-server":
 			server = value
+		case "-context":
+			contextFile = value
 		}
 	}
-	return server, false
+	if server == "" {
+		server, _ = remote.ForContext(contextFile).Select("", io.Discard) // the shell reports an invalid context
+	}
+	return cmp.Or(server, os.Getenv(remote.ServerVariable), "localhost:2181"), command
 }
 
 // zkCliPreamble writes zkCli's "connected" lines before any other output.

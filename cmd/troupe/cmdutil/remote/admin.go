@@ -70,6 +70,9 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
 		return nil, output.Usagef("invalid admin server address: want HOST:PORT, http://HOST:PORT or https://HOST:PORT")
 	}
+	if !id.mayReach(u.Hostname()) {
+		return nil, output.Errorf(output.Unreachable, "the admin server is at %s, which is none of the hosts in the context %s", u.Host, id.context.Path)
+	}
 	var settings *tls.Config
 	switch {
 	case u.Scheme == "http":
@@ -114,6 +117,9 @@ func (a *AdminClient) do(ctx context.Context, method, path string, authorization
 	client := http.Client{Transport: a.endpoint.Transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	for attempt := 1; ; attempt++ {
+		if method != http.MethodGet && a.credentials.OnChange != nil {
+			a.credentials.OnChange()
+		}
 		var wasSent atomic.Bool
 		trace := &httptrace.ClientTrace{WroteHeaders: func() { wasSent.Store(true) }}
 		q, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), method, a.URL(path), nil)
@@ -162,15 +168,19 @@ func retryDelay(ctx context.Context, r *http.Response) (delay time.Duration, ret
 	return delay, err == nil && refused && delay <= maxRetryAfter && (!limited || delay < time.Until(deadline))
 }
 
-// GetUnauthenticated requests a path that needs no authentication, such as /health, and returns the body whatever the
-// server's status is. A relayed request that did not reach the member is an error.
+// GetUnauthenticated requests a public path, such as /health, and returns the body whatever the server's status is. It
+// authenticates only if the server demands that. A refusal, and a relayed request that did not reach the member, are errors.
 func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (status int, body []byte, err error) {
 	r, err := a.do(ctx, http.MethodGet, path, func() (string, error) { return "", nil })
+	if err == nil && r.StatusCode == http.StatusUnauthorized { // admin.probesOnly
+		_ = r.Body.Close() // it has only the refusal
+		r, err = a.Send(ctx, http.MethodGet, path)
+	}
 	if err != nil {
 		return 0, nil, err
 	}
 	defer r.Body.Close()
-	if a.relayFailed(r) {
+	if a.relayFailed(r) || r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden {
 		return 0, nil, a.StatusError(r)
 	}
 	body, err = io.ReadAll(io.LimitReader(r.Body, maxResponseBytes))

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,7 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/cmdutil/output"
-	"troupe/wire/properties"
+	"troupe/wire/credentials"
 )
 
 // AuthEnvVar is the environment variable with credentials.
@@ -41,16 +40,16 @@ func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
 func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 	all = slices.Clone(a.Credentials)
 	if slices.ContainsFunc(all, func(one string) bool { return !strings.Contains(one, ":") && one != "ip" && one != "x509" }) {
-		return nil, output.Usagef("--auth: %w", errNoScheme)
+		return nil, output.Usagef("--auth: %w", credentials.ErrNoScheme)
 	}
 	if len(all) == 0 && a.file == "" {
-		all, err = parseCredentials(os.Getenv(AuthEnvVar))
+		all, err = credentials.ParseAuth(os.Getenv(AuthEnvVar))
 		if err != nil {
 			return nil, output.Usagef("$%s: %w", AuthEnvVar, err)
 		}
 	}
 	if a.file != "" {
-		more, err := readCredentials(a.file)
+		more, err := credentials.ReadAuthFile(a.file)
 		if err != nil {
 			return nil, output.Usagef("--auth-file: %w", err)
 		}
@@ -77,10 +76,10 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 const hintAnnotation = "failure-hint"
 
 // noteTrailingSpace prepares the FailureHint for a password that ends in a space, which an editor does not show.
-func (a *AuthFlags) noteTrailingSpace(credentials []string) {
-	for _, one := range credentials {
+func (a *AuthFlags) noteTrailingSpace(all []string) {
+	for _, one := range all {
 		if password := passwordOf(one); a.fileFlag != nil && password != strings.TrimRightFunc(password, unicode.IsSpace) {
-			hint := fmt.Sprintf("the password of %s in %s ends in a space, which counts as part of it", withoutPassword(one), a.file)
+			hint := fmt.Sprintf("the password of %s in %s ends in a space, which counts as part of it", credentials.WithoutPassword(one), a.file)
 			a.fileFlag.Annotations = map[string][]string{hintAnnotation: {hint}}
 		}
 	}
@@ -92,67 +91,6 @@ func FailureHint(cmd *cobra.Command) string {
 		return strings.Join(flag.Annotations[hintAnnotation], "")
 	}
 	return ""
-}
-
-// These limits apply to --auth-file, which may name a device or the wrong file by mistake.
-const (
-	maxAuthFileBytes = 64 << 10
-	maxCredentials   = 100
-)
-
-// readCredentials returns the credentials in a file, which is in UTF-8 or UTF-16.
-func readCredentials(path string) ([]string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxAuthFileBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxAuthFileBytes {
-		return nil, fmt.Errorf("%s exceeds the limit of %d KiB: want a line such as digest:super:PASSWORD", path, maxAuthFileBytes>>10)
-	}
-	text, err := properties.Decode(data)
-	if err != nil {
-		return nil, err
-	}
-	if before, _, isInvalid := strings.Cut(text.Content, string(unicode.ReplacementChar)); isInvalid {
-		return nil, fmt.Errorf("%s: line %d is not valid UTF-8; save the file as UTF-8", path, strings.Count(before, "\n")+1)
-	}
-	if strings.TrimSpace(text.Content) == "" {
-		return nil, fmt.Errorf("%s has no credentials: want a line such as digest:super:PASSWORD", path)
-	}
-	return parseCredentials(text.Content)
-}
-
-// errNoScheme reports a credential without a scheme. It does not quote the input, which may be a bare password.
-var errNoScheme = errors.New("invalid credential: want a scheme and a user before the password, as in digest:super:PASSWORD")
-
-// parseCredentials returns the lines of a text that are not blank. Blanks at the end of a line belong to its password.
-func parseCredentials(text string) (all []string, err error) {
-	for line := range strings.Lines(text) {
-		line = strings.TrimRight(strings.TrimLeft(line, " \t"), "\r\n")
-		switch {
-		case strings.Contains(line, ":") && len(all) == maxCredentials:
-			return nil, fmt.Errorf("more than %d credentials", maxCredentials)
-		case strings.ContainsFunc(withoutPassword(line), func(r rune) bool { return !unicode.IsGraphic(r) }):
-			// Prompts and errors show the scheme and the user, so they must be safe on a terminal.
-			return nil, fmt.Errorf("the scheme or user of credential %d has a control character", len(all)+1)
-		case strings.Contains(line, ":"):
-			all = append(all, line)
-		case line != "":
-			return nil, errNoScheme
-		}
-	}
-	return all, nil
-}
-
-// withoutPassword returns the scheme and user of a credential.
-func withoutPassword(credential string) string {
-	parts := strings.SplitN(credential, ":", 3)
-	return strings.Join(parts[:min(2, len(parts))], ":")
 }
 
 // promptPassword reads a password from the terminal without echo. If a signal ends the process meanwhile, the

@@ -17,6 +17,8 @@ type Credentials struct {
 	Header func() (string, error)
 	// WarnCleartext is called before a password is sent in clear text. If it is nil, the password is withheld.
 	WarnCleartext func()
+	// OnChange, if not nil, is called before each request that may change something.
+	OnChange func()
 }
 
 func (c Credentials) headerFor(e Endpoint) (string, error) {
@@ -69,5 +71,5 @@ func (id *Identity) credentialsFor(e Endpoint) Credentials {
 		}
 		return "Negotiate " + base64.StdEncoding.EncodeToString(token), nil
 	}
-	return Credentials{Header: header, WarnCleartext: id.warnCleartext}
+	return Credentials{Header: header, WarnCleartext: id.warnCleartext, OnChange: id.AnnounceChange}
 }

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"troupe/actors/config"
 	"troupe/actors/security/sasl"
@@ -22,6 +23,7 @@ import (
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/credentials"
 )
 
 // The environment variables that select a server: see package target.
@@ -38,15 +40,21 @@ type Flags struct {
 
 	tls                         bool
 	ca, cert, key, passwordFile string
+
+	contextFlag   string
+	contextSwitch *pflag.Flag          // nil if no command has these flags
+	context       *credentials.Context // nil unless the command talks to a context's servers
 }
 
 // FlagsWithValue are the names of the flags that take a value.
-var FlagsWithValue = []string{"auth", "auth-file", "tls-ca", "tls-cert", "tls-key", "tls-password-file"}
+var FlagsWithValue = []string{"context", "auth", "auth-file", "tls-ca", "tls-cert", "tls-key", "tls-password-file"}
 
 // Bind adds the flags to a command.
 func (f *Flags) Bind(cmd *cobra.Command) {
 	f.AuthFlags.Bind(cmd, "authenticate, as in digest:super:PASSWORD or sasl:super:PASSWORD")
 	set := cmd.Flags()
+	set.StringVar(&f.contextFlag, "context", "", "a context file, which has the servers and the credentials for them ($"+credentials.ContextVariable+")")
+	f.contextSwitch = set.Lookup("context")
 	set.BoolVar(&f.tls, "tls", false, "connect with TLS; implied by --tls-ca and --tls-cert ($TROUPE_TLS=true)")
 	set.StringVar(&f.ca, "tls-ca", "", "the CAs that sign the servers' certificates: PEM, PKCS12 or JKS; default: the system's ($TROUPE_TLS_CA)")
 	set.StringVar(&f.cert, "tls-cert", "", "the client certificate: PEM, PKCS12 or JKS ($TROUPE_TLS_CERT)")
@@ -64,14 +72,20 @@ type Identity struct {
 	jaas     config.SASLClientFactory // nil without a JAAS file
 	errs     io.Writer
 	warnOnce sync.Once
+
+	context      *credentials.Context // nil if none has chosen the servers
+	announceOnce sync.Once
 }
 
 // Resolve reads the files that the flags name, and prompts for missing passwords. Warnings go to errs. Without
 // flags, the -D settings that zkCli.sh takes from CLIENT_JVMFLAGS apply.
 func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 	java := config.ClientSystemProperties(os.Getenv("ZOOCFGDIR"))
+	if f.context != nil {
+		java = map[string]string{}
+	}
 	maps.Copy(java, f.JavaProperties)
-	id := &Identity{errs: errs}
+	id := &Identity{errs: errs, context: f.context}
 	var err error
 	id.TLS, err = f.openTLS(java, errs)
 	if err != nil {
@@ -81,7 +95,12 @@ func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 	if err != nil {
 		return nil, output.WithCode(output.InvalidConfig, err)
 	}
-	id.Auth, err = f.Read(errs)
+	auth := f.AuthFlags
+	if f.context == nil || len(auth.Credentials) > 0 || auth.file != "" || f.getenv(AuthEnvVar) != "" {
+		id.Auth, err = auth.Read(errs)
+	} else if auth.file = f.context.AuthFile; auth.file != "" {
+		id.Auth, err = auth.Read(errs)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -100,10 +119,17 @@ func (f *Flags) Reload(earlier *Identity) (*Identity, error) {
 }
 
 func (f *Flags) openTLS(java map[string]string, errs io.Writer) (func(host string) *tls.Config, error) {
-	password := cmp.Or(f.passwordFile, os.Getenv("TROUPE_TLS_PASSWORD_FILE"))
-	keys := tlsstore.Store{Path: cmp.Or(f.cert, os.Getenv("TROUPE_TLS_CERT")), KeyPath: cmp.Or(f.key, os.Getenv("TROUPE_TLS_KEY")), PasswordPath: password}
-	cas := tlsstore.Store{Path: cmp.Or(f.ca, os.Getenv("TROUPE_TLS_CA")), PasswordPath: password}
-	switch on := strings.ToLower(os.Getenv("TROUPE_TLS")); {
+	password := cmp.Or(f.passwordFile, f.getenv("TROUPE_TLS_PASSWORD_FILE"))
+	keys := tlsstore.Store{Path: cmp.Or(f.cert, f.getenv("TROUPE_TLS_CERT")), KeyPath: cmp.Or(f.key, f.getenv("TROUPE_TLS_KEY")), PasswordPath: password}
+	cas := tlsstore.Store{Path: cmp.Or(f.ca, f.getenv("TROUPE_TLS_CA")), PasswordPath: password}
+	if c := f.context; c != nil {
+		cas.Path = cmp.Or(cas.Path, c.CA)
+		if keys.Path == "" {
+			keys.Path = c.Cert
+			keys.KeyPath = cmp.Or(keys.KeyPath, c.Key)
+		}
+	}
+	switch on := strings.ToLower(f.getenv("TROUPE_TLS")); {
 	case !slices.Contains([]string{"", "true", "1", "false", "0"}, on):
 		return nil, output.Usagef("$TROUPE_TLS is %q; want true or false", on)
 	case keys.KeyPath != "" && keys.Path == "":
@@ -121,10 +147,16 @@ func (f *Flags) openTLS(java map[string]string, errs io.Writer) (func(host strin
 	}
 	now := stores.Current()
 	base := &tls.Config{Certificates: trust.SortKeysByPreference(now.Keys, x509.ExtKeyUsageClientAuth), CipherSuites: trust.ClientSuites()}
-	if cas.Path != "" {
-		return func(host string) *tls.Config { return now.Trust.ClientConfig(base, host, nil) }, nil
-	}
-	return func(host string) *tls.Config { return withSystemCAs(base, host) }, nil
+	return func(host string) *tls.Config {
+		settings := base
+		if f.context != nil && !f.context.HasHost(host) { // a member that only a server has named
+			settings = &tls.Config{CipherSuites: base.CipherSuites}
+		}
+		if cas.Path != "" {
+			return now.Trust.ClientConfig(settings, host, nil)
+		}
+		return withSystemCAs(settings, host)
+	}, nil
 }
 
 // withSystemCAs returns TLS settings that verify host against the system's CAs. Like the settings for a trust store,
@@ -157,6 +189,7 @@ func (id *Identity) ClientOptions() (o client.Options, addAuth []string) {
 // ClientOptionsWithTLS is ClientOptions with other TLS settings than the user's, such as those of a zoo.cfg.
 func (id *Identity) ClientOptionsWithTLS(settings func(host string) *tls.Config) (o client.Options, addAuth []string) {
 	o.TLS = settings
+	o.OnWrite = id.AnnounceChange
 	login := id.jaas
 	for _, one := range id.Auth {
 		if scheme, user, _ := strings.Cut(one, ":"); scheme == "sasl" {

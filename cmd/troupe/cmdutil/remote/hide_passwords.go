@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"unsafe"
+
+	"troupe/wire/credentials"
 )
 
 // HidePasswordsInProcessList overwrites the passwords in the memory from which the kernel shows this process's command
@@ -40,5 +42,5 @@ func passwordIn(before []string, arg string) string {
 }
 
 func passwordOf(credential string) string {
-	return strings.TrimPrefix(credential[len(withoutPassword(credential)):], ":")
+	return strings.TrimPrefix(credential[len(credentials.WithoutPassword(credential)):], ":")
 }

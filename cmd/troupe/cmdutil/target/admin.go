@@ -57,7 +57,7 @@ func answers(ctx context.Context, admin *remote.AdminClient) bool {
 	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
 	defer cancel()
 	_, _, err := admin.GetUnauthenticated(ctx, "/health")
-	return err == nil
+	return err == nil || output.CodeOf(err) == output.AuthFailed || output.CodeOf(err) == output.NoAuth
 }
 
 // otherAdmin returns the admin API of another member of the zoo.cfg's ensemble, the best informed one if possible.
@@ -159,10 +159,23 @@ func (t *Target) OwnAdmin(ctx context.Context) (*remote.AdminClient, error) {
 		return socket, nil
 	}
 	m, _ := r.Member(r.ReportedBy)
-	if r.Standalone { // a standalone server does not know the address at which clients reach it
-		m.Host, _, _ = net.SplitHostPort(t.Servers[0])
+	if r.Standalone || t.Connection.Context() != nil { // the server may not know the name under which clients reach it
+		m.Host, _, _ = net.SplitHostPort(reporter)
 	}
-	return t.adminOf(m)
+	admin, err := t.adminOf(m)
+	if err != nil || t.need != Ensemble || len(t.Servers) == 1 || answers(ctx, admin) {
+		return admin, err
+	}
+	for _, other := range r.Members {
+		if other.ID == m.ID || other.State == health.Down {
+			continue
+		}
+		if next, err := t.dialMember(ctx, other); err == nil {
+			admin.Close()
+			return next, nil
+		}
+	}
+	return admin, nil // the command's request says what is wrong
 }
 
 // adminOf returns the admin API of a member.

@@ -17,7 +17,7 @@ import (
 )
 
 // ServerFlagHelp describes a --server flag whose default comes from ClientServers.
-const ServerFlagHelp = "servers to connect to, host:port[,host:port...][/chroot]; default: $TROUPE_SERVER, this machine's server, or localhost:2181"
+const ServerFlagHelp = "servers to connect to, host:port[,host:port...][/chroot]; default: the context, $TROUPE_SERVER, this machine's server, or localhost:2181"
 
 // selection is the server of a command that names none.
 type selection struct {

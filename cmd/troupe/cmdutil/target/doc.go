@@ -8,10 +8,11 @@
 // If the command line names no server, the first of these applies:
 //
 //  1. $TROUPE_SERVER
-//  2. $TROUPE_CONFIG
-//  3. the server that runs in ./troupe-data
-//  4. the server that listens at 127.0.0.1:2181
-//  5. /etc/troupe/zoo.cfg, unless its server is stopped too and ./troupe-data exists
+//  2. $TROUPE_CONTEXT
+//  3. $TROUPE_CONFIG
+//  4. the server that runs in ./troupe-data
+//  5. the server that listens at 127.0.0.1:2181
+//  6. /etc/troupe/zoo.cfg, unless its server is stopped too and ./troupe-data exists
 //
 // A command about the ensemble goes on to another member if the selected server is down. The member is chosen with
 // read-only probes before the command sends its request, so no change is sent twice.

@@ -18,6 +18,9 @@ import (
 // session may use any member, and the server's own certificate and SASL users serve if the user has given none.
 func (t *Target) SessionOptions(ctx context.Context) (o client.Options, addAuth []string, err error) {
 	switch {
+	case t.adminURL != "" && t.Connection.Context() != nil:
+		o, addAuth = t.ID.ClientOptions()
+		o.Servers = t.Connection.Context().Addresses
 	case t.adminURL != "":
 		o, addAuth = t.ID.ClientOptions()
 		o.Servers, err = t.clientAddresses(ctx)

@@ -18,14 +18,15 @@ import (
 )
 
 // Help describes the flags of the needs Ensemble and OneServer.
-const Help = `Select a server in one of three ways:
+const Help = `Select a server in one of four ways:
+  --context FILE    by a file with the servers and the credentials for them
 
   zoo.cfg           on the server's machine; no password needed as the server's user or root
   --server HOSTS    by client port, as in zoo1:2181,zoo2:2181
   --admin URL       by admin server, as in https://zoo1:8080
 
-Without these, the command uses $TROUPE_SERVER, $TROUPE_CONFIG, or the server in
-./troupe-data, at 127.0.0.1:2181, or of /etc/troupe/zoo.cfg, in that order.`
+Without these, the command uses $TROUPE_SERVER, $TROUPE_CONTEXT, $TROUPE_CONFIG, or
+the server in ./troupe-data, at 127.0.0.1:2181, or of /etc/troupe/zoo.cfg, in that order.`
 
 // PollInterval is the polling interval of commands that wait for a condition.
 const PollInterval = 200 * time.Millisecond
@@ -95,6 +96,9 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 	ctx := cmd.Context()
 	t.errs = cmd.ErrOrStderr()
 	hasConfig := t.File.Path != "" && !t.File.IsDefault
+	if err := t.selectContext(hasConfig); err != nil {
+		return err
+	}
 	if t.need == Ensemble || t.need == OneServer {
 		if err := t.loadAdminConfig(hasConfig); err != nil {
 			return err
@@ -128,6 +132,29 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 		t.Config, _, err = LoadAsAnyUser(ctx, t.File.Path)
 	}
 	return err
+}
+
+// selectContext lets a context choose the servers, unless the command line has chosen others.
+func (t *Target) selectContext(hasConfig bool) (err error) {
+	switch {
+	case t.adminURL != "":
+		return t.Connection.SelectAdmin(t.adminURL, t.errs)
+	case hasConfig && t.server == "":
+		if t.Connection.HasContextFlag() {
+			output.Notef(t.errs, "%s selects the server, so --context is not used", t.File.Path)
+		}
+		return nil
+	}
+	if t.server, err = t.Connection.Select(t.server, t.errs); t.Connection.Context() == nil {
+		return err
+	}
+	if !hasConfig {
+		t.File.Path = "" // $TROUPE_CONFIG may be another ensemble's
+	}
+	if t.need == ZooCfg || t.need == DataDirs {
+		return output.Usagef("this command needs a server's zoo.cfg, and not a context")
+	}
+	return nil
 }
 
 // loadAdminConfig reads the zoo.cfg on an admin command's line, which excludes the other ways to select a server.

@@ -16,6 +16,7 @@ import (
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/data/subtree"
 	"troupe/cmd/troupe/migration/keepercopy"
+	"troupe/wire/client"
 )
 
 const migrateLong = `Copy the whole tree of a ClickHouse Keeper into an empty Troupe ensemble, over
@@ -88,20 +89,36 @@ func (m *migrateFlags) parseCounters() error {
 	return nil
 }
 
+func sessionOptions(identityFor func(string) (*remote.Identity, error), servers []string) (o client.Options, auth []string, err error) {
+	id, err := identityFor(strings.Join(servers, ","))
+	if err != nil {
+		return o, nil, err
+	}
+	o, auth = id.ClientOptions()
+	o.Servers = servers
+	o.SessionTimeout = 30 * time.Second
+	o.MaxFrame = 1 << 30 // a list of children can be very long
+	return o, auth, nil
+}
+
 func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r keepercopy.Result, err error) {
-	id, err := m.connection.Resolve(errs)
+	identityFor, err := m.connection.Identities(errs)
 	if err != nil {
 		return r, err
 	}
-	o, auth := id.ClientOptions()
-	o.SessionTimeout, o.MaxFrame = 30*time.Second, 1<<30 // allow frames of 1 GiB, since a list of children can be very long
-	o.Servers = m.to
+	o, auth, err := sessionOptions(identityFor, m.to)
+	if err != nil {
+		return r, err
+	}
 	troupe, err := subtree.Dial(ctx, o, auth)
 	if err != nil {
 		return r, fmt.Errorf("cannot connect to Troupe (--to): %w", err)
 	}
 	defer troupe.Close()
-	o.Servers, o.Login = m.from, nil // Keeper has no SASL
+	if o, auth, err = sessionOptions(identityFor, m.from); err != nil {
+		return r, err
+	}
+	o.Login = nil // Keeper has no SASL
 	keeper, err := subtree.DialKeeper(ctx, o, auth)
 	if err != nil {
 		return r, fmt.Errorf("cannot connect to ClickHouse Keeper (--from): %w", err)
