@@ -78,7 +78,7 @@ func (t *tree) binaries(dir, binary string) {
 }
 
 // archive writes an archive with the layout of Apache ZooKeeper's: bin has the binary, and conf a sample zoo.cfg.
-// Man page, completions, alert rules, dashboard and the production guide's scripts are below share.
+// Man page, completions, alert rules and dashboard are below share.
 func (r *release) archive(w io.Writer, name, binary string) error {
 	sample, err := os.ReadFile("zoo.cfg")
 	if err != nil {
@@ -93,10 +93,6 @@ func (r *release) archive(w io.Writer, name, binary string) error {
 	t.file(name+"/conf/zoo_sample.cfg", 0o644, sample)
 	for _, file := range []string{"alerts.yml", "dashboard.json"} {
 		t.copy(name+"/share/troupe/"+file, filepath.Join("chart", "monitoring", file))
-	}
-	scripts, _ := filepath.Glob("scripts/*.sh") // cannot fail: the pattern is valid
-	for _, script := range scripts {
-		t.copy(name+"/share/troupe/"+script, script)
 	}
 	if err := errors.Join(r.documents(t, name), t.close()); err != nil {
 		return err

@@ -91,7 +91,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	}
 	output(t, exec.Command(binary, "check", filepath.Join(home, "conf", "zoo_sample.cfg")))
 
-	for file, want := range map[string]string{"README.md": "(doc/contents.md)", "doc/operating.md": "## ", "share/troupe/scripts/push.sh": "troupe reload",
+	for file, want := range map[string]string{"README.md": "(doc/contents.md)", "doc/operating.md": "## ",
 		"share/troupe/alerts.yml": "ZooKeeperNoMajority", "share/troupe/dashboard.json": "has_quorum",
 		"LICENSES": "Mozilla Public License", "share/man/man1/troupe.1": "troupe server",
 		"share/bash-completion/completions/troupe": "__complete", "share/zsh/site-functions/_troupe": "#compdef troupe",

@@ -5,6 +5,7 @@
 //
 //	commands      parses flags and prints results, with a subpackage for each group of 'troupe --help'
 //	server        the server process, and the servers that a developer runs locally
+//	site          the directory with an ensemble's files, and its deployment over SSH
 //	ensemble      membership changes, health checks and request traces of a running ensemble
 //	containers    the image's entry point, and the Helm chart's hooks and tasks
 //	zkscript      zkServer.sh, zkCli.sh and ZooKeeper's other scripts

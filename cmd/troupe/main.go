@@ -18,6 +18,7 @@ import (
 	"troupe/cmd/troupe/commands/recipecmd"
 	"troupe/cmd/troupe/commands/repaircmd"
 	"troupe/cmd/troupe/commands/servercmd"
+	"troupe/cmd/troupe/commands/sitecmd"
 	"troupe/cmd/troupe/commands/testcmd"
 	"troupe/cmd/troupe/commands/znodecmd"
 	"troupe/cmd/troupe/containers/entrypoint"
@@ -47,6 +48,7 @@ func newBinary() binary {
 func newRoot() *cobra.Command {
 	root := commands.NewRoot()
 	commands.AddGroup(root, "Run a server:", append(servercmd.Commands(newBinary()), ensemblecmd.New())...)
+	commands.AddGroup(root, "Deploy an ensemble:", sitecmd.Commands()...)
 	commands.AddGroup(root, "Coordinate programs:", recipecmd.Commands()...)
 	commands.AddGroup(root, "Work with znodes:", slices.Insert(znodecmd.Commands(), 0, cli.New())...)
 	commands.AddGroup(root, "Back up, repair and migrate:", slices.Concat(backupcmd.Commands(), repaircmd.Commands(), migratecmd.Commands())...)

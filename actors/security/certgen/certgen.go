@@ -1,4 +1,4 @@
-// Package certgen generates throwaway certificates for benchmarks and chaos runs. Tests use it through package certtest,
+// Package certgen issues certificates, for sites, benchmarks and chaos runs. Tests use it through package certtest,
 // which the binary must not link.
 package certgen
 
@@ -47,11 +47,20 @@ func (k *KeyPair) CertificatePEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: k.Certificate.Raw})
 }
 
-// KeyStorePEM returns the private key, then the certificate, in PEM.
-func (k *KeyPair) KeyStorePEM() ([]byte, error) {
+// KeyPEM returns the private key in PEM.
+func (k *KeyPair) KeyPEM() ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(k.Key)
 	if err != nil {
 		return nil, err
 	}
-	return append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), k.CertificatePEM()...), nil
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
+}
+
+// KeyStorePEM returns the private key, then the certificate, in PEM.
+func (k *KeyPair) KeyStorePEM() ([]byte, error) {
+	key, err := k.KeyPEM()
+	if err != nil {
+		return nil, err
+	}
+	return append(key, k.CertificatePEM()...), nil
 }

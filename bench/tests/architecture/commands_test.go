@@ -13,7 +13,7 @@ import (
 // commandLayers lists the directories of cmd/troupe, lowest first, as its doc.go does in reverse. A package belongs to the
 // first entry that contains it, and may import its own layer and lower ones.
 var commandLayers = []string{"cmdutil/output", "cmdutil/progress", "cmdutil", "manual", "wrapped", "cli", "data",
-	"containers/imageconfig", "migration", "zkscript", "containers", "ensemble", "server", "commands"}
+	"containers/imageconfig", "migration", "zkscript", "containers", "ensemble", "site", "server", "commands"}
 
 // commandLayer returns the layer of a package below cmd/troupe, or -1.
 func commandLayer(dir string) int {

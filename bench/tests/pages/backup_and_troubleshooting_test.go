@@ -36,8 +36,7 @@ func TestRestore_DocumentedRestoreBringsBackADeletedZnode(t *testing.T) {
 	t.Parallel()
 	out := carryOut(t, plain+`troupe backup zoo.cfg --to /var/backups/troupe
 troupe cli delete /jobs
-echo 'echo zk1' > hosts.sh
-`+withoutSystemd.Replace(commandsOf(t, "restore", "## Restore an ensemble"))+`
+`+withoutSystemd.Replace(substitute(t, commandsOf(t, "restore", "## Restore an ensemble"), "$(troupe deploy --hosts)", "zk1"))+`
 troupe cli get /jobs
 `+commandsOf(t, "troubleshooting", "## Who deleted my znode?"), map[string]string{"ssh": sshToThisMachine})
 	wantInOrder(t, out, "data at zxid", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")

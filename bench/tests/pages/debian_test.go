@@ -21,7 +21,7 @@ import (
 const makeRoot = `. /etc/os-release
 mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' "Release: $VERSION_CODENAME" "Component: main" | head -1)
 mmdebstrap --quiet --mode=root --variant=essential --dpkgopt=force-unsafe-io --aptopt='Acquire::Retries "3"' \
-	--include=systemd,systemd-sysv,cron,logrotate,openssh-server,openssl,procps,curl,krb5-admin-server \
+	--include=systemd,systemd-sysv,cron,logrotate,openssh-server,sudo,openssl,procps,curl,krb5-admin-server \
 	"$VERSION_CODENAME" "$1" "deb $mirror $VERSION_CODENAME main"
 cd "$1"
 sed -i 's/^hosts:.*/hosts: files/' etc/nsswitch.conf

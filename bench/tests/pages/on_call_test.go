@@ -7,11 +7,10 @@ import "testing"
 // The tasks of an on-call engineer, as the manual prints them, on the production guide's ensemble with a writing client.
 func TestOnCall_DocumentedTasksCostNoQuorum(t *testing.T) {
 	t.Parallel()
-	s, _ := deployProduction(t, currentPackage, "")
+	s := deployProduction(t, "")
 	spare := []string{"zk2b", "zk4", "zk5"}
 	s.boot(spare...)
 	s.install(currentPackage(t), spare...)
-	javaClient, _ := connectApplications(t)
 	const killLeader = `load serve zk1:2281 &
 load check
 troupe lock --server zk3:2281 /locks/report -- sleep 1000 &
@@ -24,7 +23,7 @@ load check zk1
 `
 	const findHolder = "export SESSION=$(troupe sessions --owner-of /locks/report | grep -o '^0x[0-9a-f]*')\n"
 	change := func(heading string) string { return commandsOf(t, "membership", heading) + "load check\n" }
-	script := inPKI + javaClient + killLeader +
+	script := inSite + javaFlags + killLeader +
 		change("## Dynamic reconfiguration") + change("## Replace a failed server") + change("## Add a server") + change("## Remove a server") +
 		on(findHolder+commandsOf(t, "diagnostics", "## Find and end a session", "## Find out what happened", "## Collect a support bundle")+
 			"tar -tzf incident.tar.gz\ntroupe events --kind member\ntroupe ensemble remove 2\ntroupe ensemble add 2=zk2b:2888:3888 --wait 2m\n"+

@@ -23,7 +23,7 @@ func TestProcedures_NoneUndoesAnEarlierOne(t *testing.T) {
 	}
 	t.Parallel()
 	t.Logf("-pages.seed=%d", *seed)
-	o := newOperator(t, previousPackage, "")
+	o := newOperator(followPreviousGuide(t, moreSuperUsers))
 	o.random = rand.New(rand.NewPCG(*seed, 0))
 	for remaining := slices.Clone(procedures); len(remaining) > 0; {
 		i := o.random.IntN(len(remaining))
@@ -64,7 +64,7 @@ var procedures = []procedure{
 }
 
 // operator runs procedures on the production guide's ensemble, and records what must hold afterwards. The record does not depend
-// on the files in troupe-pki, which a procedure may have left stale.
+// on the site's files, which a procedure may have left stale.
 type operator struct {
 	*site
 	random   *rand.Rand
@@ -81,17 +81,22 @@ type operator struct {
 	serial       int               // makes names unique
 }
 
-// newOperator deploys the ensemble, with a super user of each kind, and with its backup on storage that all servers mount.
-func newOperator(t *testing.T, deb func(*testing.T) string, edit string) *operator {
-	t.Helper()
-	s, _ := deployProduction(t, deb, "troupe digest --auth digest:super:first >> zoo.cfg\necho X509AuthenticationProvider.superUser=CN=admin >> zoo.cfg\n"+edit)
+// moreSuperUsers gives a site a super user of each kind. It leaves the backup to newOperator.
+const moreSuperUsers = `troupe digest --auth digest:super:first >> zoo.cfg
+echo X509AuthenticationProvider.superUser=CN=admin >> zoo.cfg
+rm -f zk1.backup.env
+`
+
+// newOperator takes over a site that was deployed with moreSuperUsers, and starts its backup on storage that all servers mount.
+func newOperator(s *site) *operator {
+	s.t.Helper()
 	o := &operator{site: s, random: rand.New(rand.NewPCG(0, 0)), members: slices.Clone(hosts), current: map[string]string{},
 		certificates: map[string]string{}, x509Super: "admin"}
 	o.mountBackups(hosts...)
-	o.onAdmin(frequentBackups(t, enableBackups(t)) + "troupe cli --server zk1:2281 create /private x world:anyone:r\nmkdir ../held\n")
+	o.onAdmin(`printf '%s\n' BACKUP_TO=/var/backups/troupe 'BACKUP_OPTIONS=--every 1s --metrics-address :9142' > zk1.backup.env
+` + addApp + "troupe cli create /private x world:anyone:r\nmkdir ../held\n")
 	o.configureClients()
-	javaClient, _ := connectApplications(t)
-	o.run(admin, inPKI+javaClient+"load serve &")
+	o.run(admin, inSite+javaFlags+"load serve &")
 	o.notePassword("app")
 	o.notePassword("super")
 	o.current["digest super"] = "--auth digest:super:first" + superUsersOnly
@@ -116,8 +121,8 @@ func (s *site) mountBackups(servers ...string) {
 // onAdmin runs commands in a new shell on the administrator's machine, as weeks after the last ones.
 func (o *operator) onAdmin(commands string) string {
 	o.t.Helper()
-	shell, _ := cutAfter(o.t, commandsOf(o.t, "membership", "## Dynamic reconfiguration"), "$(cat super.auth)")
-	return o.run(admin, inPKI+shell+commands)
+	shell, _ := cutAfter(o.t, commandsOf(o.t, "membership", "## Dynamic reconfiguration"), "super.context")
+	return o.run(admin, inSite+shell+commands)
 }
 
 // onServer runs commands of the upgrade's page in a new shell on a server.
@@ -129,7 +134,7 @@ func (o *operator) onServer(host, commands string) string {
 // valueOf returns the last line that a command prints on the administrator's machine.
 func (o *operator) valueOf(command string) string {
 	o.t.Helper()
-	lines := strings.Split(strings.TrimSpace(o.run(admin, inPKI+"set +x\n"+command)), "\n")
+	lines := strings.Split(strings.TrimSpace(o.run(admin, inSite+"set +x\n"+command)), "\n")
 	return lines[len(lines)-1]
 }
 
@@ -190,14 +195,11 @@ func (o *operator) replace(owner, arguments string) {
 
 func (o *operator) notePassword(user string) {
 	o.t.Helper()
-	request := " ls /"
-	switch user {
-	case "app":
-		request = " get /app"
-	case "super":
-		request = superUsersOnly
+	file, request := "users/"+user+"/"+user+".auth", " get /"+user
+	if user == "super" {
+		file, request = "super.auth", superUsersOnly
 	}
-	o.replace(user, "--auth "+o.valueOf("cat "+user+".auth")+request)
+	o.replace(user, "--auth "+o.valueOf("cat "+file)+request)
 }
 
 func (o *operator) noteSecret() { o.secret = o.valueOf("md5sum secret | cut -c-32") }
@@ -213,43 +215,48 @@ func (o *operator) noteCertificates(servers ...string) {
 	}
 }
 
-// configureClients gives the clients the current CA, certificate and password. The writers read theirs in troupe-pki.
+// configureClients gives the clients the current CA and certificate. The writers read theirs in app's bundle.
 func (o *operator) configureClients() {
 	o.t.Helper()
-	javaClient, _ := connectApplications(o.t)
-	o.run(admin, inPKI+javaClient+"cp ca.pem client.pem ../held/")
+	o.run(admin, inSite+"cp users/app/ca.pem users/app/client.pem ../held/")
+}
+
+// restartWriters makes the writers connect with their current credentials.
+func (o *operator) restartWriters() {
+	o.t.Helper()
+	o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
 }
 
 // push runs a step of a rotation, which must disconnect no client.
 func (o *operator) push(step string) {
 	o.t.Helper()
-	out := o.onAdmin(step + "load check")
-	if want := strings.Count(step, "sh push.sh") * len(o.members); strings.Count(out, "\nreloaded") != want || strings.Contains(out, "readable") {
-		o.t.Fatalf("want %d reloads, and no readable secret, in:\n%s", want, out)
+	if out := o.onAdmin(step + "load check"); strings.Count(out, ": reloaded\n") != len(o.members) || strings.Contains(out, "readable") {
+		o.t.Fatalf("want %d reloads, and no readable secret, in:\n%s", len(o.members), out)
 	}
 }
 
-// pushUnevenly runs a step of a rotation, and restarts a server while only another one has the new files. The restart makes the
-// server's peers and its client authenticate again.
-func (o *operator) pushUnevenly(step string) {
+// pushUnevenly runs a step of a rotation, and restarts a server while its command has reached only another one. The restart makes
+// the server's peers and its client authenticate again.
+func (o *operator) pushUnevenly(step, command string) {
 	o.t.Helper()
 	order := o.random.Perm(len(o.members))
 	first, restarted := o.members[order[0]], o.members[order[1]]
 	restart := on("troupe ensemble health --can-stop self --wait 2m\nsystemctl restart troupe\n"+awaitHealthy, restarted)
-	o.onAdmin(substitute(o.t, step, "sh push.sh", "sh push.sh "+first+"\n"+disconnectsOnly(restarted, o.members, restart)+"sh push.sh"))
+	o.onAdmin(substitute(o.t, step, command, command+" "+first+"\n"+disconnectsOnly(restarted, o.members, restart)+command))
 }
 
 func (o *operator) addUser() {
-	_, commands := connectApplications(o.t)
 	user := o.unique("billing")
-	o.push(substitute(o.t, commands, "billing", user))
+	o.push(substitute(o.t, commandsOf(o.t, "production", "## 2. Add a team"), "billing", user))
+	// A private znode would keep the load from reading the whole tree.
+	o.onAdmin("troupe cli setAcl /" + user + " world:anyone:r")
 	o.notePassword(user)
 }
 
 func (o *operator) rotateSecret() {
 	before := o.secret
 	for _, step := range stepsOf(o.t, "rotation", "## Rotate the quorum secret", 3)[1:] {
-		o.pushUnevenly(step)
+		o.pushUnevenly(step, "troupe deploy")
 	}
 	if o.noteSecret(); o.secret == before {
 		o.t.Fatal("the secret has not changed")
@@ -259,37 +266,28 @@ func (o *operator) rotateSecret() {
 // acceptsEverywhere checks a credential in the middle of a rotation.
 func (o *operator) acceptsEverywhere(arguments string) {
 	o.t.Helper()
-	o.onAdmin("unset TROUPE_AUTH\nfor host in " + o.addresses() + "; do troupe cli --server $host " + arguments + "; done")
+	o.onAdmin("unset TROUPE_CONTEXT\nexport TROUPE_TLS_CA=ca.pem TROUPE_TLS_CERT=users/app/client.pem\n" +
+		"for host in " + o.addresses() + "; do troupe cli --server $host " + arguments + "; done")
 }
 
 func (o *operator) rotatePassword(user string) {
 	steps := stepsOf(o.t, "rotation", "## Rotate a SASL password", 3)
-	o.push(substitute(o.t, steps[1], "app", user))
+	o.push(substitute(o.t, steps[1], "billing", user))
 	o.acceptsEverywhere(o.current[user])
 	o.notePassword(user)
-	o.configureClients()
-	listSessions := substitute(o.t, steps[2], "app", user)
+	finish := substitute(o.t, steps[3], "billing", user)
 	if user == "app" { // the writers' user
-		listed := "sasl:app"
-		if o.upgraded { // the previous release does not record which password a connection has used
-			listed += " (old password)"
-		}
-		wantInOrder(o.t, o.onAdmin(listSessions), listed)
+		wantInOrder(o.t, o.onAdmin("fails "+finish), "the old password stays valid")
 		o.restartWriters()
 	}
-	o.push(substitute(o.t, steps[3], "app", user))
-}
-
-// restartWriters makes the writers connect with their current credentials.
-func (o *operator) restartWriters() {
-	o.run(admin, "load check\nload retire "+o.addresses()+"\nload start zk1:2281 zk3:2281\nload check")
+	o.push(finish)
 }
 
 func (o *operator) rotateSuperDigest() {
 	steps := stepsOf(o.t, "rotation", "## Rotate the super user's password", 4)
 	credential := "digest:super:" + o.unique("password")
 	o.push(substitute(o.t, steps[1], "digest:super", credential) + steps[2]) // in place of the prompt
-	o.acceptsEverywhere("--auth-file app.auth " + o.current["digest super"])
+	o.acceptsEverywhere("--auth-file users/app/app.auth " + o.current["digest super"])
 	o.replace("digest super", "--auth "+credential+superUsersOnly)
 	o.push(steps[4])
 }
@@ -297,7 +295,9 @@ func (o *operator) rotateSuperDigest() {
 // issueX509SuperUser gives the X.509 super user a certificate of the signing CA, and revokes the previous one.
 func (o *operator) issueX509SuperUser() {
 	file := o.unique("held/super") + ".pem"
-	o.onAdmin(fmt.Sprintf("sh issue.sh %s; cp %[1]s.pem ../%s", o.x509Super, file))
+	o.onAdmin(fmt.Sprintf(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=%s -addext basicConstraints=CA:false \
+	-CA $(ls ca-new.pem 2>/dev/null || echo ca.pem) -CAkey ca.key -keyout /tmp/key -out /tmp/certificate
+cat /tmp/key /tmp/certificate > ../%s`, o.x509Super, file))
 	o.replace("X.509 super", "--tls-cert "+file+superUsersOnly)
 }
 
@@ -316,7 +316,7 @@ func (o *operator) renewCertificates() {
 func (o *operator) replaceCA() {
 	steps := stepsOf(o.t, "rotation", "## Replace the CA", 5)
 	o.push(steps[1])
-	o.pushUnevenly(steps[3])
+	o.pushUnevenly(steps[3], "troupe renew")
 	o.acceptsEverywhere("--tls-cert ../held/client.pem " + o.current["app"])
 	o.noteCertificates(o.members...)
 	o.issueX509SuperUser()

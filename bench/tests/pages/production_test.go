@@ -3,173 +3,168 @@
 package pages
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
-// deployProduction is followProductionGuide for tests whose application, app, has no chroot.
-func deployProduction(t *testing.T, deb func(*testing.T) string, edit string) (s *site, out string) {
+// inSite begins a script on the administrator's machine.
+const inSite = "cd troupe-site\n"
+
+// followProductionGuide installs the package on three machines, and deploys them by the guide. The commands in edit run
+// between init and deploy.
+func followProductionGuide(t *testing.T, edit string) (s *site, out string) {
 	t.Helper()
-	s, out = followProductionGuide(t, deb, edit)
-	s.run(admin, inPKI+allowTopLevelZnodes(t))
-	return s, out
+	s = newServers(t, currentPackage)
+	initialize, deploy := firstSteps(t)
+	return s, s.run(admin, initialize+edit+deploy)
 }
 
-// allowTopLevelZnodes returns the guide's commands for an application without a chroot, for app as the only application.
-func allowTopLevelZnodes(t *testing.T) string {
+func newServers(t *testing.T, deb func(*testing.T) string) *site {
 	t.Helper()
-	return substitute(t, substitute(t, commandsOf(t, "production", withoutChroot), "kafka", "app"), "/app /billing", "")
-}
-
-const withoutChroot = "## Connect an application without a chroot"
-
-// followProductionGuide installs a package on three machines, and follows the production guide up to the backups. The commands in
-// edit run once the guide has written its zoo.cfg.
-func followProductionGuide(t *testing.T, deb func(*testing.T) string, edit string) (s *site, out string) {
-	t.Helper()
-	s = newSite(t, slices.Concat([]string{admin}, hosts)...)
+	s := newSite(t, slices.Concat([]string{admin}, hosts)...)
 	s.installPrograms(admin)
-	s.share(currentPackage(t), "admin.deb") // the servers may get an earlier release, which has no scripts
-	s.run(admin, "dpkg-deb --fsys-tarfile /mnt/admin.deb | tar -xC / ./usr/share/troupe/scripts")
 	s.install(deb(t), hosts...)
-	return s, s.run(admin, commandsOf(t, "production", "## 1. Create the certificates", "## 2. Create the users", "## 3. Write the configuration")+
-		"echo '"+longTimeouts+"' >> zoo.cfg\n"+edit+commandsOf(t, "production", "## 4. Start the servers", "## 5. Verify the ensemble"))
+	return s
 }
 
-// enableBackups returns the commands of the production guide's sixth step, which waits "a few seconds" before the last one.
-func enableBackups(t *testing.T) string {
+// firstSteps returns the guide's commands up to the deployment, with settings that suit a test, and the deployment.
+func firstSteps(t *testing.T) (initialize, deploy string) {
 	t.Helper()
-	enable, verify := cutAfter(t, commandsOf(t, "production", "## 6. Enable continuous backups"), `enable --now troupe-backup"`)
-	return enable + awaitBackup + verify
+	initialize, deploy = cutAfter(t, commandsOf(t, "production", "## 1. Deploy"), "cd troupe-site")
+	return initialize + "echo '" + longTimeouts + "' >> zoo.cfg\nsed -i 's/--every 20s/--every 1s/' zk1.backup.env\n", deploy
 }
+
+// followPreviousGuide deploys the previous release by its own guide, with its own scripts.
+func followPreviousGuide(t *testing.T, edit string) *site {
+	t.Helper()
+	s := newServers(t, previousPackage)
+	s.share(previousPackage(t), "admin.deb")
+	guide := filepath.Join(servertest.ReleasedSource(t, servertest.PreviousRelease), "cmd/troupe/manual/production")
+	s.run(admin, "dpkg-deb --fsys-tarfile /mnt/admin.deb | tar -xC / ./usr/share/troupe/scripts\n"+
+		commandsOf(t, guide, "## 1. Create the certificates", "## 2. Create the users", "## 3. Write the configuration")+
+		"echo '"+longTimeouts+"' >> zoo.cfg\n"+edit+commandsOf(t, guide, "## 4. Start the servers", "## 5. Verify the ensemble")+
+		"cd .. && mv troupe-pki troupe-site")
+	return s
+}
+
+// deployProduction is followProductionGuide with the user app.
+func deployProduction(t *testing.T, edit string) *site {
+	t.Helper()
+	s, _ := followProductionGuide(t, edit)
+	s.run(admin, inSite+addApp+"troupe cli --context super.context create /app hello\n")
+	return s
+}
+
+// addApp adds the user of the program load, which creates top-level znodes and reads the whole tree.
+const addApp = "troupe user add app --grant /\ntroupe cli --context super.context setAcl / sasl:super:cdrwa,sasl:app:cd,world:anyone:r\n"
+
+// javaFlags sets the JVM flags that app's bundle prints.
+const javaFlags = `cd users/app
+eval "$(sed -n '/^export CLIENT_JVMFLAGS/,/"$/p' README.md)"
+cd ../..
+`
 
 // awaitBackup waits until the continuous backup has all writes.
 const awaitBackup = `await sh -c "curl -sf zk1:9142/metrics | awk '/^troupe_backup_last_success/ { ok = \$2 > $(date +%s) } END { exit !ok }'"` + "\n"
 
-// frequentBackups makes the tests wait less for a backup.
-func frequentBackups(t *testing.T, commands string) string {
-	t.Helper()
-	return substitute(t, commands, "--every 20s", "--every 1s")
-}
-
-// connectApplications returns the commands of the production guide's eighth step: those for a Java client, and those that add a user.
-func connectApplications(t *testing.T) (javaClient, addUser string) {
-	t.Helper()
-	javaClient, addApplication := cutAfter(t, commandsOf(t, "production", "## 8. Connect the applications"), "whoami")
-	addUser, _ = cutAfter(t, addApplication, "sh push.sh") // a private znode would keep the load from reading the whole tree
-	return javaClient, addUser
-}
-
-// checkSeparation adds applications as the guide says, and lets each try to harm the others. It leaves only app's znode, and all users.
-func checkSeparation(s *site) {
-	t := s.t
-	t.Helper()
-	step8 := commandsOf(t, "production", "## 8. Connect the applications")
-	_, addApplication := cutAfter(t, step8, "whoami")
-	const helpers = `unset CLIENT_JVMFLAGS
-as() { user=$1 cert=$1; shift; case $user in app | super) cert=client; esac
-	troupe cli --server zk1:2281 --tls-ca ca.pem --tls-cert $cert.pem --auth-file $user.auth "$@"; }
-refused() { why=$1; shift; fails as "$@" >refusal 2>&1 && grep "$why" refusal || { cat refusal; return 1; }; }
-denied() { refused 'Insufficient permission' "$@"; }
-`
-	const sparesSystem = `for znode in / /zookeeper /zookeeper/quota /zookeeper/config /zookeeper/quota/app/zookeeper_limits; do
-	denied $other set $znode count=0
-	denied $other setAcl $znode sasl:$other:cdrwa
-done
-denied $other create /zookeeper/x
-denied $other create /zookeeper/quota/billing
-denied $other delete /zookeeper/quota/app/zookeeper_limits
-`
-	restrictQuotas := regexp.MustCompile(`(?m)^.*setAcl -R.*\n`).FindString(commandsOf(t, "production", "## 5. Verify the ensemble"))
-	s.run(admin, inPKI+step8+helpers+`denied billing delete /app
-denied app delete /billing
-denied billing create /other
-denied billing setAcl /app sasl:billing:cdrwa
-denied billing create /app/x
-as app create /app/own x auth::cdrwa
-as billing create /billing/own x auth::cdrwa
-denied billing setAcl /app/own sasl:billing:cdrwa
-denied billing delete /app/own
-denied app set /billing/own y
-as app create /app/open
-as billing set /app/open 'an open ACL protects nothing, as the page warns'
-`+commandsOf(t, "production", "## Keep the applications apart")+`denied billing set /app/open y
-as app delete /app/open
-as app delete /app/own
-as billing delete /billing/own
-as super setquota -n 1000000 /app
-export TROUPE_TLS_CA=ca.pem TROUPE_TLS_CERT=client.pem
-`+restrictQuotas+"other=billing\n"+sparesSystem+
-		substitute(t, addApplication, "billing", "kafka")+commandsOf(t, "production", withoutChroot)+`as kafka create /controller 1 auth::cdrwa
-denied billing delete /controller
-as kafka delete /controller
-refused 'not empty' kafka delete /app
-denied kafka delete /app/.keep
-other=kafka
-`+sparesSystem+`fails troupe ensemble remove 3 --server zk1:2281 --auth-file app.auth >refusal 2>&1
-grep sasl:USER refusal
-ssh root@zk1 "TROUPE_AUTH=$(cat app.auth) troupe backup /etc/troupe/zoo.cfg --to /tmp/refused" >refusal 2>&1 || true
-grep 'with --auth sasl:USER$' refusal || { cat refusal; false; }
-as super delquota /app
-for znode in /app/.keep /billing /kafka; do as super deleteall $znode; done`)
-}
-
-// inPKI begins a script on the administrator's machine.
-const inPKI = "cd troupe-pki\n"
-
 func TestProduction_GuideDeploysThreeSecuredServersThatSystemdKeepsRunning(t *testing.T) {
 	t.Parallel()
-	s, out := followProductionGuide(t, currentPackage, "")
-	checkSeparation(s)
-	s.run(admin, inPKI+allowTopLevelZnodes(t))
-	javaClient, _ := connectApplications(t)
-	out += s.run(admin, inPKI+frequentBackups(t, enableBackups(t))+javaClient+`unset CLIENT_JVMFLAGS
-troupe cli --server zk1:2281 --tls-ca ca.pem --auth-file app.auth ls / || echo refused without a certificate
-troupe cli --server zk1:2281 --tls-ca ca.pem --tls-cert client.pem ls / || echo refused without a password
-ssh root@zk1 troupe backup /etc/troupe/zoo.cfg --to /var/backups/once
-for user in app billing; do troupe cli --server zk1:2281 --tls-ca ca.pem --tls-cert client.pem --auth-file $user.auth ls /; done
-ssh root@zk1 troupe top /etc/troupe/zoo.cfg --json | grep -o '"client": *"[^"]*"' | cut -d'"' -f4 | sort | sed 's/^/row /'
-curl -sf http://zk2:7000/metrics | grep '^has_quorum'
-`)
+	s, out := followProductionGuide(t, "")
+	out += s.run(admin, inSite+commandsOf(t, "production", "## 2. Add a team", "## 3. Administer from your machine")+
+		"troupe cli listquota /billing\nssh root@zk1 troupe check /etc/troupe/zoo.cfg\ncurl -sf http://zk2:7000/metrics | grep '^has_quorum'")
 	out += s.run("zk2", commandsOf(t, "operating", "## Rolling restart"))
-	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digest", "sasl: app",
-		"\nrefused without a certificate", "\nrefused without a password", "row sasl:app", "row sasl:billing", "row troupe:backup",
-		"\nhas_quorum 1", "it is safe to stop server 2", "+ systemctl stop troupe", "healthy: 3 of 3 voters healthy")
-	if strings.Contains(out, "world-readable") {
-		t.Errorf("a secret is readable by other users:\n%s", out)
+	wantInOrder(t, out, "healthy: 3 of 3 voters healthy", "only the super user may change", "zk1: the first backup is stored", "Created /billing",
+		"healthy: 3 of 3 voters healthy", "byteHardLimit=104857600;countHardLimit=100000", "A server would start with it.", "\nhas_quorum 1",
+		"it is safe to stop server 2", "+ systemctl stop troupe", "healthy: 3 of 3 voters healthy")
+	if warnings := regexp.MustCompile(`(?im)^(troupe: )?warning.*`).FindAllString(out, -1); warnings != nil {
+		t.Errorf("a new site gets the warnings %q", warnings)
 	}
-
-	// A push does not undo a change that was made on a server.
-	s.run("zk1", "sed -i /user_billing/d /etc/troupe/jaas.conf")
-	wantInOrder(t, s.run(admin, inPKI+"fails sh push.sh\nfails ssh root@zk1 grep billing /etc/troupe/jaas.conf"), "\na file was changed on zk1")
-	s.run(admin, inPKI+"ssh root@zk1 rm /etc/troupe/copied.sha256\n"+commandsOf(t, "production", "## Change the configuration"))
-
-	// Nor does a push from an older copy of the directory bring a removed user back.
-	out = s.run(admin, "cp -a troupe-pki older-pki\n"+inPKI+`sed -i /user_billing/d jaas.conf
-ssh root@zk2 cp -a /etc/troupe /root/image
-sh push.sh
-cd ../older-pki
-fails sh push.sh
-fails ssh root@zk1 grep billing /etc/troupe/jaas.conf
-cd ../troupe-pki
-fails sh push.sh zk1 nowhere`)
-	wantInOrder(t, out, `removed the SASL user "billing"`, "\nzk1 has files from another copy", "\npush.sh failed on zk1", "\nreloaded",
-		"\npush.sh failed on nowhere")
-
-	// A machine that was restored from an older image loses the removed user.
-	const restore = "ssh root@zk2 'cp -a /root/image/. /etc/troupe && grep -q billing /etc/troupe/jaas.conf'\n"
-	const revoke = "sh push.sh zk2\nfails ssh root@zk2 grep billing /etc/troupe/jaas.conf\n"
-	s.run(admin, inPKI+restore+revoke)
-
-	// A directory without a record may copy equal files, which does not outdate the other directory.
-	s.run(admin, `cp -a troupe-pki equal-pki
-(cd equal-pki && rm copies.log && sh copy.sh zk1)
-`+inPKI+"echo '# changed' >> zoo.cfg\nsh copy.sh zk1")
-
-	s.run(admin, inPKI+javaClient+"load serve zk1:2281 zk2:2281 zk3:2281 &\nload check")
+	checkSeparation(s)
+	checkRemoteCommands(s)
+	s.run(admin, inSite+addApp+javaFlags+"load serve zk1:2281 zk2:2281 zk3:2281 &\nload check")
 	surviveFaults(s)
+	checkOutsider(s)
+}
+
+// refused defines a shell function that expects a command to fail with a message.
+const refused = `refused() { why=$1; shift; fails "$@" >/tmp/refusal 2>&1 && grep -i "$why" /tmp/refusal || { cat /tmp/refusal; return 1; }; }
+as() { user=$1; shift; troupe cli --context users/$user/$user.context "$@"; }
+`
+
+// checkSeparation lets two teams try to harm each other, with open ACLs.
+func checkSeparation(s *site) {
+	s.t.Helper()
+	add, remove := cutAfter(s.t, commandsOf(s.t, "site", "## Add and remove teams"), "/billing/rates")
+	out := s.run(admin, inSite+refused+"as billing create /billing/rates 19\n"+add+`as billing create /billing/db secret world:anyone:cdrwa
+as reports get /billing/rates
+for request in 'get /billing/db' 'set /billing/db x' 'set /billing/rates x' 'delete /billing' 'create /other' 'ls /' \
+	'set /zookeeper/quota/billing/zookeeper_limits count=0'; do
+	refused 'permission\|grant' as reports $request
+done
+refused 'super user' troupe sessions --context users/reports/reports.context
+troupe user add reports --grant /reports --quota znodes=2
+as reports create /reports/one
+refused quota as reports create /reports/two
+cp -r users/reports users/held && mv users/held/reports.context users/held/held.context
+`+remove+`refused 'authenticat\|password' as held get /reports/one
+rm -r users/held
+export TROUPE_CONTEXT=super.context
+troupe cli ls /reports
+troupe cli ls /zookeeper/quota
+troupe user add reports --grant /reports
+troupe user remove reports --delete-znodes
+troupe cli ls /`)
+	wantInOrder(s.t, out, "changing zk1:2281,zk2:2281,zk3:2281", "\n19\n", `removed the SASL user "reports"`, "\n[one]\n", "\n[billing]\n",
+		"\n[billing, zookeeper]\n")
+}
+
+// checkRemoteCommands uses the super user's context while the first server is down.
+func checkRemoteCommands(s *site) {
+	s.t.Helper()
+	out := s.run(admin, inSite+`export TROUPE_CONTEXT=$PWD/super.context
+troupe ensemble transfer-leadership
+ssh root@zk1 systemctl stop troupe
+troupe ensemble members
+troupe sessions
+troupe top --json
+troupe events
+troupe actors --once
+troupe export --path /billing
+troupe locks /billing
+troupe deploy --start zk1
+troupe ensemble health --wait 2m
+troupe events`)
+	wantInOrder(s.t, out, "changing zk1:2281", "/billing/db", "zk1: started", "healthy: 3 of 3", "an operator moved the leadership")
+}
+
+// checkOutsider tries every port of a server without credentials, and with those of a team.
+func checkOutsider(s *site) {
+	s.t.Helper()
+	out := s.run(admin, inSite+refused+`set +x
+ssh root@zk2 cat /proc/net/tcp /proc/net/tcp6 | while read -r _ address _ state _; do
+	[ "$state" != 0A ] || printf '%d\n' "0x${address#*:}"
+done | sort -nu | xargs echo ports
+refused 'certificate' troupe cli --server zk2:2281 --tls-ca ca.pem --auth-file users/billing/billing.auth --timeout 2000 get /billing
+refused 'authenticat\|SASL\|password' troupe cli --server zk2:2281 --tls-ca ca.pem --tls-cert users/billing/client.pem --timeout 2000 get /billing
+fails curl -sf --max-time 5 http://zk2:8080/readyz
+fails curl -sf --max-time 5 http://zk2:2888/commands/snapshot
+fails curl -sf http://zk2:7000/commands/snapshot
+team="--cert users/billing/client.pem -u $(cut -d: -f2- users/billing/billing.auth)"
+for caller in '' '--cert users/billing/client.pem' "$team"; do
+	curl -sf --cacert ca.pem $caller https://zk2:8080/livez https://zk2:8080/readyz >/dev/null
+	for path in health metrics commands commands/ruok commands/monitor commands/dump commands/snapshot 'commands/znode?path=/billing' \
+		commands/stat_reset members/1/health debug/log console/overview console/course; do
+		status=$(curl -s -o /dev/null -w '%{http_code}' --cacert ca.pem $caller "https://zk2:8080/$path")
+		case $status in 401 | 403 | 405) ;; *) echo "$path gives $status to '$caller'"; exit 1; esac
+	done
+done
+curl -sf --cacert ca.pem -u "$(cut -d: -f2- super.auth)" https://zk2:8080/commands/ruok`)
+	wantInOrder(s.t, out, "ports 22 2281 2888 7000 8080\n", `"ruok"`)
 }
 
 // surviveFaults checks that systemd brings the servers and the backup back, with all writes.

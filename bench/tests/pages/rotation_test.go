@@ -37,9 +37,7 @@ func wantCleanReloads(t *testing.T, out string) {
 // other instead.
 func TestRotation_DocumentedCARotationWorksWithQuorumTLS(t *testing.T) {
 	t.Parallel()
-	o := newOperator(t, currentPackage, `sed -i /^quorumSecret/d zoo.cfg
-printf '%s\n' sslQuorum=true ssl.quorum.keyStore.location=/etc/troupe/server.pem ssl.quorum.trustStore.location=/etc/troupe/ca.pem >> zoo.cfg
-`)
+	o := newOperator(deployProduction(t, moreSuperUsers+"sed -i /^quorumSecret/d zoo.cfg\necho sslQuorum=true >> zoo.cfg\n"))
 	o.perform(procedure{name: "replace the CA", run: (*operator).replaceCA})
 }
 

@@ -95,10 +95,13 @@ func endFirst(out string) string {
 	return fmt.Sprintf("the output ends with:\n%s\nearlier output:\n%s", strings.Join(lines[end:], ""), strings.Join(lines[:end], ""))
 }
 
-// sectionOf returns the text of a page under a heading.
+// sectionOf returns the text of a page under a heading. An absolute path names another release's page.
 func sectionOf(t *testing.T, page, heading string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "..", "cmd", "troupe", "manual", page+".md"))
+	if !filepath.IsAbs(page) {
+		page = filepath.Join("..", "..", "..", "cmd", "troupe", "manual", page)
+	}
+	text, err := os.ReadFile(page + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,6 @@ contents:
   - {src: "${TEXTS}/LICENSES", dst: /usr/share/doc/troupe/copyright, expand: true, file_info: {mode: 0644}}
   - {src: chart/monitoring/alerts.yml, dst: /usr/share/troupe/alerts.yml, file_info: {mode: 0644}}
   - {src: chart/monitoring/dashboard.json, dst: /usr/share/troupe/dashboard.json, file_info: {mode: 0644}}
-  - {src: "scripts/*.sh", dst: /usr/share/troupe/scripts/, file_info: {mode: 0644}}
   - src: deb/troupe.service
     dst: /usr/lib/systemd/system/troupe.service
     file_info: {mode: 0644}

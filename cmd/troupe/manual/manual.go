@@ -44,6 +44,7 @@ var Pages = []Page{
 	{GettingStarted, "install", "source, Debian package, archive"},
 	{GettingStarted, "docker", "the container image: variables, volumes, start scripts, Bitnami"},
 	{GettingStarted, "production", "deploy three servers with mTLS, SASL, systemd, backups and alerts"},
+	{GettingStarted, "site", "the site directory: deploy changes, add and remove teams"},
 	{GettingStarted, "checklist", "production checklist, sizing and performance tuning"},
 
 	{Migration, "migration", "start on the data of Apache ZooKeeper, and roll back"},
