@@ -257,6 +257,26 @@ func TestUpdate_AfterALostReplyNeedsNoCheckToSucceed(t *testing.T) {
 	})
 }
 
+func TestUpdate_DoesNotSucceedWhileAFormerSessionsWriteCanBeApplied(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel()
+		m.commit(initialTrees["exists"]...)
+		m.onMulti = func(*wire.Multi, func() wire.Reply) (wire.Reply, bool) {
+			clear(m.sessions)
+			return wire.Reply{}, false
+		}
+		wanted := "mine"
+		_, err := m.connect(t).Update(t.Context(), target, func(v recipe.Value) ([]byte, error) {
+			defer func() { wanted = string(v.Data) }() // the caller has changed its mind by the second call
+			return []byte(wanted), nil
+		})
+		if !errors.Is(err, recipe.ErrOutcomeUnknown) {
+			t.Errorf("got %v, want ErrOutcomeUnknown", err)
+		}
+	})
+}
+
 func TestUpdate_RetriesAWriteThatWasNotSent(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
