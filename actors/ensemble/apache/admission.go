@@ -241,6 +241,7 @@ func checkAdmission(ctx context.Context, c *config.Config, weakest testClient, a
 	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()
 	var authenticationAt, certificateAt, tlsAt string
+	var hasPlaintext bool // an old server has a plaintext port, but has not served the client there, as during its start
 	for port := range findClientPorts(ctx, addresses) {
 		offersTLS, err := weakest.try(ctx, c, port)
 		switch {
@@ -251,6 +252,8 @@ func checkAdmission(ctx context.Context, c *config.Config, weakest testClient, a
 		case weakest.Certificate && !port.isTLS: // the certificate might have been enough
 		case errors.Is(err, wire.SessionClosedSasl):
 			authenticationAt = cmp.Or(authenticationAt, port.address)
+		case !port.isTLS && !errors.Is(err, client.ErrSessionExpired):
+			hasPlaintext = true
 		case offersTLS && !weakest.Certificate && ctx.Err() == nil && !errors.Is(err, client.ErrSessionExpired):
 			certificateAt = cmp.Or(certificateAt, port.address)
 		}
@@ -263,7 +266,7 @@ func checkAdmission(ctx context.Context, c *config.Config, weakest testClient, a
 	case tlsAt != "":
 		return admission{Finding: fmt.Sprintf("the old server at %s requires TLS, and no other old client port was found, "+
 			"but this server admits clients without: copy the old servers' ssl.* settings, and remove clientPort", tlsAt)}
-	case certificateAt != "":
+	case certificateAt != "" && !(hasPlaintext && weakest.Plaintext):
 		return admission{LacksAuth: true, foundOnlyTLS: true, Finding: fmt.Sprintf("the old server at %s requires a client certificate, "+
 			"but this server does not: copy the old servers' ssl.* settings, remove clientPort, and restart this server. "+
 			"If the old servers also have a plaintext port, let this server reach it", certificateAt)}
