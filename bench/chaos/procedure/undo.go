@@ -87,15 +87,16 @@ func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 // restoreSubtree prints a plan, and runs the command on its last line.
 func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	machine := p.rnd.IntN(len(p.Servers))
-	if _, err := p.AwaitBackup(p.ctx); err != nil {
+	current, err := p.AwaitBackup(p.ctx)
+	if err != nil {
 		return err
 	}
+	timeline := fmt.Sprint("--timeline=", current.Timeline)
 	var plan string
-	var err error
 	if p.rnd.IntN(3) == 0 {
-		plan, err = p.planUndoByTime(machine, intactAt)
+		plan, err = p.planUndoByTime(machine, timeline, intactAt)
 	} else {
-		plan, err = p.planUndo(machine, "zoo.cfg")
+		plan, err = p.planUndo(machine, timeline, "zoo.cfg")
 	}
 	if err != nil {
 		return err
@@ -104,18 +105,18 @@ func (p *procedure) restoreSubtree(intactAt time.Time) error {
 }
 
 // planUndoByTime returns the plan for the subtree as the backup has it at a time.
-func (p *procedure) planUndoByTime(machine int, at time.Time) (plan string, err error) {
+func (p *procedure) planUndoByTime(machine int, timeline string, at time.Time) (plan string, err error) {
 	plan, err = p.RunOnTerminal(p.ctx, machine, p.SuperAuth(), "restore", "zoo.cfg", "--from", p.BackupDir(), "--path", undoPath,
 		"--time", at.Format(time.RFC3339Nano))
 	if asksForZxid(plan) {
-		return p.planUndo(machine, "--data", p.BackupDir())
+		return p.planUndo(machine, timeline, "--data", p.BackupDir(), timeline)
 	}
 	return plan, err
 }
 
 // planUndo finds the deletion with "troupe log", and returns the plan of the command that it suggests. If a server's log
-// does not have enough, it turns to the backup.
-func (p *procedure) planUndo(machine int, source ...string) (plan string, err error) {
+// does not have enough, it turns to the backup, whose serving timeline the flag names.
+func (p *procedure) planUndo(machine int, timeline string, source ...string) (plan string, err error) {
 	history, err := p.RunOnTerminal(p.ctx, machine, append([]string{"log", undoPath}, source...)...)
 	if err != nil {
 		return "", err
@@ -129,7 +130,7 @@ func (p *procedure) planUndo(machine int, source ...string) (plan string, err er
 	}
 	plan, err = p.RunOnTerminal(p.ctx, machine, append([]string{p.SuperAuth()}, suggested...)...)
 	if checkpointCameFirst := errors.Is(err, chaos.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); checkpointCameFirst {
-		return p.planUndo(machine, "--data", p.BackupDir())
+		return p.planUndo(machine, timeline, "--data", p.BackupDir(), timeline)
 	}
 	return plan, blameAdvice(err)
 }

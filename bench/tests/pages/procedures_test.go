@@ -411,6 +411,7 @@ func (o *operator) rollBack() {
 }
 
 func (o *operator) restore() {
-	o.onAdmin("load retire " + o.addresses() + "\n" + awaitBackup + commandsOf(o.t, "restore", "## Restore an ensemble") +
-		"ssh root@zk1 test ! -e /var/backups/restore")
+	// An earlier procedure may have begun a timeline.
+	steps := strings.ReplaceAll(commandsOf(o.t, "restore", "## Restore an ensemble"), " --from ", " --timeline latest --from ")
+	o.onAdmin("load retire " + o.addresses() + "\n" + awaitBackup + steps + "ssh root@zk1 test ! -e /var/backups/restore")
 }

@@ -138,7 +138,9 @@ func TestRestore_TakesTheMostCompleteVolume(t *testing.T) {
 
 	n.step("the stale volume lacks the restored ensemble's timeline")
 	n.awaitOutput("Timeline 2: ", "exec", "zk-1", "-c", "backup", "--", "troupe", "backup", "list", "/backups/zk")
-	n.contains("the output", n.must(n.restoreRelease()), "Timeline: 2")
+	_, err := n.restoreRelease()
+	n.refused(err, "Choose one with --timeline")
+	n.contains("the output", n.must(n.restoreRelease("--timeline", "latest")), "Timeline: 2")
 }
 
 func TestRestore_CanBeCancelledAndUsesThePodsTimeZone(t *testing.T) {
@@ -268,7 +270,7 @@ func TestRestore_FromALiveS3BackupAndAfterAllVolumesAreLost(t *testing.T) {
 	n.kubectl("delete", "pvc", "--all")
 	n.install(backups, "backup.every=")
 	n.awaitRollout(3)
-	n.must(n.restoreRelease("--from", "s3://backups/"+n.name, "--s3-allow-http", "--replace"))
+	n.must(n.restoreRelease("--from", "s3://backups/"+n.name, "--s3-allow-http", "--timeline", "latest", "--replace"))
 	n.checkRestored()
 }
 

@@ -23,7 +23,8 @@ restored data, and waits until they are ready. Every write after the restore
 point is discarded.
 
 By default it restores the latest state of the release's own backup: the one in
-S3, or else the most complete of those on the pods' backup volumes.`
+S3, or else the most complete of those on the pods' backup volumes. If that has
+several timelines, the command lists them and asks for --timeline.`
 
 const restoreReleaseExample = `  troupe restore-release zk --time '2026-03-01 14:30'
   troupe restore-release zk --time '2026-03-01 14:30' --replace
@@ -31,6 +32,7 @@ const restoreReleaseExample = `  troupe restore-release zk --time '2026-03-01 14
 
 func newRestoreRelease() *cobra.Command {
 	var r kube.EnsembleRestore
+	var store sharedflags.Store
 	var zxid, when string
 	var replace, resume, abort bool
 	var wait time.Duration
@@ -55,7 +57,9 @@ func newRestoreRelease() *cobra.Command {
 			}
 			r.StatefulSet, r.Out = strings.TrimPrefix(args[0], "statefulset/"), cmd.OutOrStdout()
 			r.Flags = changedFlags(cmd, "namespace", "context", "kubeconfig")
-			r.SourceFlags, r.Point = changedFlags(cmd, "s3-allow-http", "s3-instance-metadata"), changedFlags(cmd, "zxid", "timeline")
+			r.SourceFlags = changedFlags(cmd, "s3-allow-http", "s3-instance-metadata")
+			r.Point = changedFlags(cmd, "zxid")
+			r.Timeline = store.Timeline
 			if when != "" { // in this machine's time zone, not the pod's
 				r.Point = append(r.Point, "--time="+at.Time.Format(output.TimeLayout))
 			}
@@ -98,7 +102,7 @@ func newRestoreRelease() *cobra.Command {
 	flags.StringP("namespace", "n", "", "as for kubectl")
 	flags.String("context", "", "as for kubectl")
 	flags.String("kubeconfig", "", "as for kubectl")
-	new(sharedflags.Store).Bind(cmd)
+	store.Bind(cmd)
 	return output.WithJSON(cmd, &result)
 }
 

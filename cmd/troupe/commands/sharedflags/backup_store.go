@@ -17,12 +17,12 @@ import (
 // Store are the flags of every command that reads or writes a backup.
 type Store struct {
 	s3.Options
-	timeline uint16
+	Timeline backup.TimelineFlag
 }
 
 // Bind adds the flags of a command that reads a backup.
 func (f *Store) Bind(cmd *cobra.Command) {
-	cmd.Flags().Uint16Var(&f.timeline, "timeline", 0, "the backup's timeline, as 'troupe backup list' shows it; needed if none has all writes")
+	cmd.Flags().Var(&f.Timeline, "timeline", "the backup's timeline if it has several: a number from 'troupe backup list', or latest")
 	f.BindS3(cmd)
 }
 
@@ -43,7 +43,7 @@ func (f *Store) Open(ctx context.Context, location string, errs io.Writer) (*bac
 	if err != nil {
 		return nil, output.WithCode(output.InvalidConfig, err)
 	}
-	store.Progress, store.Timeline = progress.New(errs), int(f.timeline)
+	store.Progress, store.Timeline = progress.New(errs), f.Timeline
 	return store, nil
 }
 

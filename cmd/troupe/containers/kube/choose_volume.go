@@ -55,12 +55,7 @@ func (r *EnsembleRestore) chooseVolume(ctx context.Context) (*backupVolume, erro
 			fmt.Fprintf(r.Out, "  %s: zxid %v, timeline %d\n", v.pod, v.point.Zxid, v.point.Timeline)
 		}
 	}
-	isFixed := slices.ContainsFunc(r.Point, func(flag string) bool { return !strings.HasPrefix(flag, "--timeline=") })
-	return mostComplete(volumes, isFixed, r.namesTimeline())
-}
-
-func (r *EnsembleRestore) namesTimeline() bool {
-	return slices.ContainsFunc(r.Point, func(flag string) bool { return strings.HasPrefix(flag, "--timeline=") })
+	return mostComplete(volumes, len(r.Point) > 0, r.Timeline)
 }
 
 // examine lists a volume before the dry run, so that a backup that is growing lists no more than the dry run finds.
@@ -68,7 +63,7 @@ func (r *EnsembleRestore) examine(ctx context.Context, v *backupVolume) error {
 	if err := r.runInPod(ctx, v.pod, &v.contents, "backup", "list", volumeBackup); err != nil {
 		return err
 	}
-	return r.runInPod(ctx, v.pod, &v.point, append([]string{"restore", podConfig, "--from=" + volumeBackup, "--dry-run"}, r.Point...)...)
+	return r.runInPod(ctx, v.pod, &v.point, append([]string{"restore", podConfig, "--from=" + volumeBackup, "--dry-run"}, r.pointFlags()...)...)
 }
 
 // runInPod runs a troupe command with --json. If the command fails, its result says why, and runInPod returns nil.
@@ -81,11 +76,15 @@ func (r *EnsembleRestore) runInPod(ctx context.Context, pod string, result any, 
 	return nil
 }
 
-// mostComplete returns the volume to restore from. isFixed says that the user has named a time or a zxid, and numbered
-// that they have named a timeline, whose number may stand for another history on each volume.
-func mostComplete(volumes []*backupVolume, isFixed, numbered bool) (*backupVolume, error) {
+// mostComplete returns the volume to restore from. isFixed says that the user has named a time or a zxid, and timeline
+// is the one that they have named.
+func mostComplete(volumes []*backupVolume, isFixed bool, timeline backup.TimelineFlag) (*backupVolume, error) {
+	numbered := timeline > 0 // a number may stand for another history on each volume
 	var best *backupVolume
 	for _, v := range volumes {
+		if timeline == 0 && len(v.contents.Timelines) > 1 { // a stale volume with one timeline must not answer this question
+			return nil, fmt.Errorf("the volume of %s has several timelines, and nothing is staged. Choose one with --timeline", v.pod)
+		}
 		isBetter := best == nil || v.point.Zxid > best.point.Zxid
 		if v.point.Error == "" && isBetter {
 			best = v
@@ -102,7 +101,7 @@ func mostComplete(volumes []*backupVolume, isFixed, numbered bool) (*backupVolum
 		case !usable && !isFixed && v.hasLaterThan(best):
 			conflict = fmt.Sprintf("the volume of %s has later writes than that of %s, but its restore fails", v.pod, best.pod)
 		case !usable && !numbered && len(v.contents.Timelines) > 1 && !best.listsAllOf(v):
-			conflict = fmt.Sprintf("the volume of %s has a timeline that the volume of %s lacks, but its restore fails or needs --timeline", v.pod, best.pod)
+			conflict = fmt.Sprintf("the volume of %s has a timeline that the volume of %s lacks, but its restore fails", v.pod, best.pod)
 		case otherEnsemble && (isFixed || numbered || !best.lists(v.point.ClusterID)):
 			conflict = fmt.Sprintf("the volumes of %s and %s have the backups of different ensembles", v.pod, best.pod)
 		case usable && isFixed && v.point.Zxid != best.point.Zxid:

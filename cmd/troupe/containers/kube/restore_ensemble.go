@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"troupe/cmd/troupe/data/backup"
 )
 
 // progressAnnotation is set on the StatefulSet once a restore is staged in all pods. It has the replica count and the
@@ -27,7 +29,8 @@ type EnsembleRestore struct {
 	// volume of FromPod, or else the most complete of the backup volumes.
 	From, FromPod string
 	SourceFlags   []string // the --s3-* flags
-	Point         []string // --zxid, --time and --timeline
+	Point         []string // --zxid or --time
+	Timeline      backup.TimelineFlag
 	Out           io.Writer
 
 	set       *StatefulSet
@@ -168,6 +171,11 @@ func (r *EnsembleRestore) defaultToBackupOf(args []string) {
 	}
 }
 
+// pointFlags returns the flags with which the user has chosen the restore point.
+func (r *EnsembleRestore) pointFlags() []string {
+	return append(slices.Clip(r.Point), "--timeline="+r.Timeline.String())
+}
+
 // stage validates the restore in each pod. The first pod resolves the restore point, since a live backup keeps growing.
 func (r *EnsembleRestore) stage(ctx context.Context, pods []string) error {
 	source, archive := slices.Concat([]string{"stage", "--from=" + r.From}, r.SourceFlags), io.NewSectionReader(strings.NewReader(""), 0, 0)
@@ -183,7 +191,7 @@ func (r *EnsembleRestore) stage(ctx context.Context, pods []string) error {
 		}
 		source, archive = []string{"stage"}, io.NewSectionReader(file, 0, info.Size())
 	}
-	point := r.Point
+	point := r.pointFlags()
 	for i, pod := range pods {
 		fmt.Fprintf(r.Out, "Validating the restore in %s.\n", pod)
 		report, err := r.stream(ctx, io.NewSectionReader(archive, 0, archive.Size()), io.Discard, r.script(pod, slices.Concat(source, point)...)...)
@@ -217,9 +225,7 @@ func (r *EnsembleRestore) openArchive(ctx context.Context) (*os.File, error) {
 			return nil, err
 		}
 		pod = best.pod
-		if !r.namesTimeline() { // the pod that validates first may have no data to choose it by
-			r.Point = append(r.Point, fmt.Sprint("--timeline=", best.point.Timeline))
-		}
+		r.Timeline = backup.TimelineFlag(best.point.Timeline) // the volume may gain a timeline before it is exported
 	}
 	file, err := os.CreateTemp("", "troupe-backup-")
 	if err != nil {

@@ -36,7 +36,7 @@ type Restore struct {
 	ConfigPath string
 	From       string
 	S3         s3.Options
-	Timeline   int
+	Timeline   backup.TimelineFlag
 	Target     backup.RecoveryTarget
 }
 
@@ -107,7 +107,8 @@ func (p *Pod) stage(ctx context.Context, dir kube.RestoreStagingDir, args []stri
 	from := flags.String("from", "", "the backup's URL; without it, a tar archive is read from standard input")
 	zxid := flags.String("zxid", "", "the last transaction to restore")
 	when := flags.String("time", "", "restore the state at this time")
-	timeline := flags.Int("timeline", 0, "the backup's timeline")
+	var timeline backup.TimelineFlag
+	flags.Var(&timeline, "timeline", "the backup's timeline: a number, or latest")
 	var access s3.Options
 	flags.BoolVar(&access.AllowHTTP, "s3-allow-http", false, "allow an S3 endpoint without TLS")
 	flags.BoolVar(&access.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from the instance metadata service")
@@ -143,7 +144,7 @@ func (p *Pod) stage(ctx context.Context, dir kube.RestoreStagingDir, args []stri
 			source = append(source, "--"+f.Name+"="+f.Value.String())
 		}
 	})
-	done, err := p.Commands.DryRunRestore(ctx, Restore{ConfigPath: p.Paths.ZooCfg(), From: *from, S3: access, Timeline: *timeline, Target: at}, p.Errs)
+	done, err := p.Commands.DryRunRestore(ctx, Restore{ConfigPath: p.Paths.ZooCfg(), From: *from, S3: access, Timeline: timeline, Target: at}, p.Errs)
 	if err != nil {
 		return fmt.Errorf("%w\nthe dry run of the restore failed: nothing is staged, and the server is unchanged", err)
 	}
