@@ -57,7 +57,7 @@ func newRestoreRelease() *cobra.Command {
 			}
 			r.StatefulSet, r.Out = strings.TrimPrefix(args[0], "statefulset/"), cmd.OutOrStdout()
 			r.Flags = changedFlags(cmd, "namespace", "context", "kubeconfig")
-			r.SourceFlags = changedFlags(cmd, "s3-allow-http", "s3-instance-metadata")
+			r.SourceFlags = changedFlags(cmd, "s3-allow-http", "s3-instance-metadata", "s3-virtual-host")
 			r.Point = changedFlags(cmd, "zxid")
 			r.Timeline = store.Timeline
 			if when != "" { // in this machine's time zone, not the pod's

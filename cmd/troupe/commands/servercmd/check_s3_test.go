@@ -59,3 +59,15 @@ func TestCheckS3_ReadsTheSettingsOfTheBackupService(t *testing.T) {
 		t.Errorf("AWS_ACCESS_KEY_ID is now %q, want the shell's", got)
 	}
 }
+
+func TestCheckS3_NamesAByteOrderMark(t *testing.T) {
+	for _, content := range []string{"\ufeffBACKUP_TO=/b\n", "\ufeff# comment\nBACKUP_TO=/b\n", "\xff\xfeB\x00", "\xfe\xff\x00B"} {
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "backup.env"), []byte(content), 0o600))
+		var printed strings.Builder
+		(&checkReport{out: &printed, errs: &printed}).checkS3(t.Context(), filepath.Join(dir, "zoo.cfg"))
+		if want := "backup.env begins with a byte order mark"; !strings.Contains(printed.String(), want) {
+			t.Errorf("%q: the check prints %q, want %q", content, printed.String(), want)
+		}
+	}
+}

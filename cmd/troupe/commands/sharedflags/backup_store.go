@@ -30,6 +30,7 @@ func (f *Store) BindS3(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
 	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false,
 		"take credentials from EC2's instance metadata service if the environment has none")
+	cmd.Flags().BoolVar(&f.VirtualHost, "s3-virtual-host", false, "put the bucket into the host name of $AWS_ENDPOINT_URL instead of its path")
 }
 
 // Open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.

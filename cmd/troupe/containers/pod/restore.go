@@ -112,6 +112,7 @@ func (p *Pod) stage(ctx context.Context, dir kube.RestoreStagingDir, args []stri
 	var access s3.Options
 	flags.BoolVar(&access.AllowHTTP, "s3-allow-http", false, "allow an S3 endpoint without TLS")
 	flags.BoolVar(&access.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from the instance metadata service")
+	flags.BoolVar(&access.VirtualHost, "s3-virtual-host", false, "put the bucket into the endpoint's host name")
 	if err := flags.Parse(args); err != nil {
 		return err
 	} else if flags.NArg() > 0 {

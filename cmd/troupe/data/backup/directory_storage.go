@@ -30,6 +30,10 @@ func (d dirStorage) exclusive() bool { return true }
 
 func (d dirStorage) prepareWriting() error { return nil }
 
+func (d dirStorage) checkReceived(string, int64) error { return nil }
+
+func (d dirStorage) checkOnlyTimeline() error { return nil }
+
 func (d dirStorage) abortUploads(func(string) bool) error { return nil }
 
 func (d dirStorage) sub(name string) storage { return dirStorage(d.path(name)) }

@@ -135,6 +135,11 @@ func (b modelBucket) Remove(_ context.Context, name string) error {
 	})
 }
 
-func (b modelBucket) CheckConditionalWrites(context.Context, string) error { return nil }
+func (b modelBucket) CheckConditionalWrites(_ context.Context, name string) error {
+	b.world.mu.Lock()
+	defer b.world.mu.Unlock()
+	b.world.objects[name] = modelObject{}
+	return nil
+}
 
 func (b modelBucket) AbortUploads(context.Context, func(string) bool) error { return nil }

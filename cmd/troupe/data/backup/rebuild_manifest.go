@@ -79,6 +79,11 @@ func (m *Manifest) addFiles(dir storage, names []string, outdated *Manifest) err
 	m.Snapshots = slices.DeleteFunc(slices.Clone(outdated.Snapshots), func(s SnapshotFile) bool { return !exists(s.File) })
 	m.Logs = slices.DeleteFunc(slices.Clone(outdated.Logs), func(l LogFile) bool { return !exists(l.File) })
 	listed := outdated.fileNames()
+	for name := range listed {
+		if _, err := dir.size(name); isStoreUnreachable(dir, err) && !isMissing(err) { // the listing alone does not prove that it is lost
+			return err
+		}
+	}
 	for _, name := range names {
 		if g := generationOf(name); listed[name] || g > 0 && g <= outdated.Generation && !outdated.protects(name) {
 			continue // known, or garbage
@@ -120,6 +125,11 @@ func (m *Manifest) examineFile(dir storage, name string) (err error) {
 	}
 	if _, unread := io.Copy(io.Discard, in); err != nil || unread != nil || in.failed != nil {
 		return cmp.Or(in.failed, unread, err)
+	}
+	if size, err := dir.size(name); err != nil || size != in.bytes { // otherwise the cached listing has proven the size
+		if err := dir.checkReceived(name, in.bytes); err != nil {
+			return err
+		}
 	}
 	entry := FileEntry{File: name, Bytes: in.bytes, SHA256: hex.EncodeToString(in.hash.Sum(nil))}
 	l.FileEntry, s.FileEntry = entry, entry

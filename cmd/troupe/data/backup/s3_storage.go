@@ -3,10 +3,12 @@ package backup
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"strings"
 	"time"
 
@@ -69,6 +71,29 @@ func (b *bucketStorage) laterTimelines() ([]int, error) {
 	return timelineNumbers(names), err
 }
 
+// checkOnlyTimeline lists the whole location. Unlike the listing of timelinesDir, that cannot rightly be empty.
+func (b *bucketStorage) checkOnlyTimeline() error {
+	var isListed bool
+	var later []string
+	err := b.objects.List(b.ctx, b.prefix, func(name string, _ int64) bool {
+		isListed = true
+		if rest, found := strings.CutPrefix(name, b.prefix+timelinesDir+"/"); found {
+			if number, file, _ := strings.Cut(rest, "/"); file == manifestFile {
+				later = append(later, number)
+			}
+		}
+		return true
+	})
+	if err == nil && (!isListed || len(timelineNumbers(later)) > 0) {
+		return b.errIncompleteListing("")
+	}
+	return err
+}
+
+func (b *bucketStorage) errIncompleteListing(name string) error {
+	return &fs.PathError{Op: "list", Path: strings.TrimSuffix(b.String()+"/"+name, "/"), Err: s3.ErrIncompleteListing}
+}
+
 // prepareWriting checks, once, that the object store enforces conditional writes, on which concurrent writers rely.
 func (b *bucketStorage) prepareWriting() error {
 	b.lastPublishedAt = time.Time{}
@@ -114,7 +139,24 @@ func (b *bucketStorage) download(name string) (content []byte, version string, e
 			break
 		}
 	}
+	if err == nil && !json.Valid(content) {
+		err = b.checkReceived(name, int64(len(content)))
+	}
 	return content, version, err
+}
+
+// checkReceived compares a download with a listing, because a proxy can cut or compress a body, and adjust its length. It
+// does not use the cached listing, since a merge reads while it uploads.
+func (b *bucketStorage) checkReceived(name string, bytes int64) error {
+	isWhole := false
+	err := b.objects.List(b.ctx, b.prefix+strings.TrimSuffix(name, path.Base(name)), func(listed string, size int64) bool {
+		isWhole = listed == b.prefix+name && size == bytes
+		return listed != b.prefix+name
+	})
+	if err == nil && !isWhole {
+		return &fs.PathError{Op: "read", Path: b.String() + "/" + name, Err: fmt.Errorf("the store has sent %d bytes, but lists no such size", bytes)}
+	}
+	return err
 }
 
 func (b *bucketStorage) publish(content []byte, version string) (string, error) {
@@ -175,10 +217,14 @@ func (b *bucketStorage) listing() (map[string]int64, error) {
 func (b *bucketStorage) size(name string) (int64, error) {
 	sizes, err := b.listing()
 	size, found := sizes[name]
-	if err == nil && !found {
-		err = fs.ErrNotExist
+	if err != nil || found {
+		return size, err
 	}
-	return size, err
+	o, err := b.objects.Get(b.ctx, b.prefix+name) // only this request's NoSuchKey proves that the object is missing
+	if err != nil {
+		return 0, err
+	}
+	return 0, errors.Join(b.errIncompleteListing(name), o.Close())
 }
 
 func (b *bucketStorage) put(name string, from io.Reader) error {
@@ -217,13 +263,18 @@ func isStoreUnreachable(dir storage, err error) bool {
 // checkFree checks that a new backup may be created below the prefix, which must be empty except for uploads of
 // unfinished first backups.
 func (b *bucketStorage) checkFree() error {
-	other := ""
+	other, isListed := "", false
 	err := b.objects.List(b.ctx, b.prefix, func(name string, _ int64) bool {
+		isListed = true
 		if name != probeFile && !(isBackupFile(name) && generationOf(name) == 1) {
 			other = name
 		}
 		return other == ""
 	})
+	if err == nil && !isListed { // the probe is there, unless somebody has emptied the location since
+		b.probed = false
+		return b.errIncompleteListing(probeFile)
+	}
 	if err != nil || other == "" {
 		return err
 	}

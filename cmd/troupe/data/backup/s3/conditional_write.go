@@ -61,8 +61,8 @@ func (b *Bucket) putIfMatch(ctx context.Context, name string, content []byte, et
 	return b.putOnce(ctx, name, content, s3.PutObjectInput{IfMatch: &etag})
 }
 
-// CheckConditionalWrites returns an error unless the store enforces the conditions of CompareAndSwap. It leaves a small
-// object with the given name.
+// CheckConditionalWrites returns an error unless the store enforces the conditions of CompareAndSwap, and lists what was
+// written. It leaves a small object with the given name.
 func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error {
 	content := []byte("Troupe checks with this object that the store enforces conditional writes.\n")
 	_, err := b.CompareAndSwap(ctx, name, content, "")
@@ -79,7 +79,19 @@ func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error 
 		return fmt.Errorf("the S3 service that hosts %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups "+
 			"could damage each other: upgrade the service, or back up to a directory", b)
 	case errors.Is(err, ErrPreconditionFailed):
-		return nil
+		return b.checkListed(ctx, name)
+	}
+	return err
+}
+
+func (b *Bucket) checkListed(ctx context.Context, name string) error {
+	isListed := false
+	err := b.List(ctx, "", func(listed string, _ int64) bool {
+		isListed = listed == name
+		return !isListed
+	})
+	if err == nil && !isListed {
+		return b.toPathError(opList, name, ErrIncompleteListing)
 	}
 	return err
 }

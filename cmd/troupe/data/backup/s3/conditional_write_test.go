@@ -26,6 +26,10 @@ func (s *quirkyStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, _ = io.Copy(io.Discard, r.Body) // a failure shows in the client
+	if r.URL.Query().Has("list-type") {
+		fmt.Fprint(w, listing(false, "", "prefix/object"))
+		return
+	}
 	if r.Method == http.MethodPut {
 		s.writes++
 		match := r.Header.Get("If-Match")

@@ -5,6 +5,7 @@
 package s3
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -37,10 +38,11 @@ const (
 	renewalMargin = time.Minute
 )
 
-// Options enable S3 client features that are off by default for security.
+// Options are the settings that AWS's variables and files do not have.
 type Options struct {
 	AllowHTTP             bool // allow a remote endpoint without TLS
 	AllowInstanceMetadata bool // allow credentials from EC2's instance metadata service
+	VirtualHost           bool // put the bucket into the host name, also for a store other than Amazon's
 	// OnConnect, if set, is called before the first request for an object, and again if the endpoint or the identity changes.
 	OnConnect func(endpoint, identity string)
 }
@@ -74,7 +76,7 @@ func Open(ctx context.Context, location string, o Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := endpointOf(ctx, newClient(cfg), name, o); err != nil {
+	if _, err := endpointOf(ctx, newClient(cfg, o), name, o); err != nil {
 		return nil, err
 	}
 	return &Bucket{name: name, prefix: prefix, options: o, writeSpacing: WriteSpacing}, nil
@@ -82,6 +84,9 @@ func Open(ctx context.Context, location string, o Options) (*Bucket, error) {
 
 // loadConfig returns the SDK's configuration. hasRegion is false if its region is only the default.
 func loadConfig(ctx context.Context, o Options) (cfg aws.Config, hasRegion bool, err error) {
+	if err := refuseByteOrderMarks(); err != nil {
+		return cfg, false, err
+	}
 	options := []func(*config.LoadOptions) error{
 		config.WithLogger(logging.Nop{}),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(stallTimeout)),
@@ -112,10 +117,14 @@ func loadConfig(ctx context.Context, o Options) (cfg aws.Config, hasRegion bool,
 // get a token that is meant for the store's own STS.
 func withSTSAt(endpoint *string) config.LoadOptionsFunc {
 	redirect := func(c *sts.Client) *sts.Client {
-		return sts.New(c.Options(), func(o *sts.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, endpoint) })
+		return sts.New(c.Options(), func(o *sts.Options) {
+			o.BaseEndpoint = cmp.Or(o.BaseEndpoint, endpoint)
+			sts.WithSigV4SigningRegion(o.Region)(o) // as in newClient
+			o.Region = defaultRegion
+		})
 	}
 	return func(o *config.LoadOptions) error {
-		if endpoint == nil || amazonS3.MatchString(*endpoint) {
+		if endpoint == nil || isAmazonS3(*endpoint) {
 			return nil
 		}
 		// The SDK calls these two once without a client, to validate the options.
@@ -134,8 +143,40 @@ func withSTSAt(endpoint *string) config.LoadOptionsFunc {
 	}
 }
 
-// amazonS3 matches the endpoints of Amazon S3, which do not serve STS.
-var amazonS3 = regexp.MustCompile(`[/.]s3[\w.-]*\.amazonaws\.`)
+// amazonS3Host matches hosts such as s3.eu-west-1.amazonaws.com and bucket.vpce-1a2b.s3.eu-west-1.vpce.amazonaws.com, but not
+// a load balancer in front of another store, such as s3-proxy-1.eu-west-1.elb.amazonaws.com.
+var amazonS3Host = regexp.MustCompile(`(?i)(^|\.)s3(-[\w-]+)?(\.dualstack)?(\.[\w-]+)?(\.vpce)?\.amazonaws\.(com|com\.cn|eu)$`)
+
+// isAmazonS3 reports whether an endpoint is one of Amazon S3, which has a DNS name for each bucket, and does not serve STS.
+func isAmazonS3(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	return err == nil && amazonS3Host.MatchString(u.Hostname())
+}
+
+// refuseByteOrderMarks returns an error if one of AWS's files begins with a byte order mark. The SDK would skip the first
+// profile of such a file, or all of UTF-16, without an error.
+func refuseByteOrderMarks() error {
+	for _, path := range []string{
+		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename()),
+		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename()),
+	} {
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+			continue
+		}
+		content, _ := os.ReadFile(path) // the SDK decides about a file that cannot be read
+		if HasByteOrderMark(content) {
+			return fmt.Errorf("%s begins with a byte order mark (BOM), so AWS's SDK would ignore its settings: save it as UTF-8 without a BOM", path)
+		}
+	}
+	return nil
+}
+
+// HasByteOrderMark reports whether a file of settings begins with the byte order mark of UTF-8 or UTF-16.
+func HasByteOrderMark(content []byte) bool {
+	return slices.ContainsFunc([]string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}, func(mark string) bool {
+		return bytes.HasPrefix(content, []byte(mark))
+	})
+}
 
 // askForMFACode prompts on standard error, because standard output may be JSON.
 func askForMFACode() (code string, err error) {
@@ -154,6 +195,10 @@ func endpointOf(ctx context.Context, client *s3.Client, bucket string, o Options
 		u, err := url.Parse(*c.BaseEndpoint)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil { // not quoted, since it may contain a secret
 			return "", errors.New("invalid S3 endpoint in AWS_ENDPOINT_URL or the profile: want https://HOST or https://HOST:PORT, without a user")
+		}
+		if path.Base(u.Path) == bucket {
+			return "", fmt.Errorf("the S3 endpoint in AWS_ENDPOINT_URL or the profile ends with the bucket's name, so listings would miss the backup: "+
+				"remove /%[1]s from it. What was written through that endpoint is in s3://%[1]s/%[1]s/PREFIX", bucket)
 		}
 		isLocal := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 		if u.Scheme == "http" && !isLocal && !o.AllowHTTP {

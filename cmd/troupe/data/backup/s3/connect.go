@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"strings"
@@ -16,23 +17,39 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go/middleware"
 )
 
 const (
 	dialTimeout = 10 * time.Second
-	// stallTimeout ends a request during which no byte has moved for this long. The request is then retried.
-	stallTimeout = 20 * time.Second
 	// maxAttempts is the maximum number of attempts per request.
 	maxAttempts = 5
-	// maxBackoff keeps the retries of a request well within the interval of a continuous backup.
-	maxBackoff = time.Second
 )
+
+// These are variables for the tests.
+var (
+	// stallTimeout ends a request during which no byte has moved for this long. The request is then retried.
+	stallTimeout = 20 * time.Second
+	// firstBackoff is the wait before a request's second attempt.
+	firstBackoff = 200 * time.Millisecond
+)
+
+// backoff returns the wait after a failed attempt: 0.2, 0.4, 0.8 and 1 s, and up to a quarter more. That outlasts a short
+// outage, and stays well within the interval of a continuous backup. The SDK's own jitter may not wait at all.
+func backoff(attempt int, _ error) (time.Duration, error) {
+	wait := min(firstBackoff<<min(attempt-1, 3), 5*firstBackoff)
+	return wait + rand.N(wait/4), nil
+}
+
+// transientStatuses are retried besides the SDK's 500, 502, 503 and 504. nginx sends 499, and Cloudflare 520.
+var transientStatuses = map[int]struct{}{http.StatusRequestTimeout: {}, http.StatusTooManyRequests: {}, 499: {}, 520: {}}
 
 // connection is a client with the settings and the credentials that were last loaded.
 type connection struct {
 	client      *s3.Client
 	credentials aws.Credentials
 	identity    string
+	region      string
 }
 
 // request sends requests for an object, and converts their error to an *fs.PathError.
@@ -61,13 +78,14 @@ func (b *Bucket) connect(ctx context.Context) (c connection, err error) {
 			return c, err
 		}
 		c.client, c.identity = b.client, identityOf(*b.cfg, c.credentials)
+		c.region = b.cfg.Region
 		return c, nil
 	}
 	cfg, hasRegion, err := loadConfig(ctx, b.options)
 	if err != nil {
 		return c, err
 	}
-	c.client = newClient(cfg)
+	c.client = newClient(cfg, b.options)
 	endpoint, err := endpointOf(ctx, c.client, b.name, b.options)
 	if err != nil {
 		return c, err
@@ -79,12 +97,13 @@ func (b *Bucket) connect(ctx context.Context) (c connection, err error) {
 		if cfg.Region, err = askForRegion(ctx, c.client, b.name); err != nil {
 			return c, err
 		}
-		c.client = newClient(cfg)
+		c.client = newClient(cfg, b.options)
 		if endpoint, err = endpointOf(ctx, c.client, b.name, b.options); err != nil {
 			return c, err
 		}
 	}
 	c.identity = identityOf(cfg, c.credentials)
+	c.region = cfg.Region
 	if inUse := endpoint + c.identity; inUse != b.reported && b.options.OnConnect != nil {
 		b.reported = inUse
 		b.options.OnConnect(endpoint, c.identity)
@@ -144,24 +163,44 @@ func askForRegion(ctx context.Context, client *s3.Client, bucket string) (string
 	return cmp.Or(regionOf(err), defaultRegion), nil
 }
 
-func newClient(cfg aws.Config) *s3.Client {
+func newClient(cfg aws.Config, options Options) *s3.Client {
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
-		// Few stores besides Amazon's have a DNS name for each bucket, or know its newer checksums. Uploads carry an MD5.
-		o.UsePathStyle = o.BaseEndpoint != nil
+		if o.BaseEndpoint != nil && !isAmazonS3(*o.BaseEndpoint) {
+			o.UsePathStyle = !options.VirtualHost // few other stores have a DNS name for each bucket
+			// Such a store's region is only a part of the signature, but the SDK refuses one that is no DNS label.
+			s3.WithSigV4SigningRegion(o.Region)(o)
+			o.Region = defaultRegion
+		}
+		// Few stores besides Amazon's know its newer checksums. Uploads carry an MD5.
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
+		o.APIOptions = append(o.APIOptions, setAcceptEncodingAfterSigning, requireResults)
 		o.Retryer = retry.NewStandard(func(r *retry.StandardOptions) {
 			r.MaxAttempts = maxAttempts
-			r.MaxBackoff = maxBackoff
+			r.Backoff = retry.BackoffDelayerFunc(backoff)
 			r.RateLimiter = ratelimit.None
-			r.Retryables = append(r.Retryables, retry.RetryableHTTPStatusCode{Codes: map[int]struct{}{http.StatusTooManyRequests: {}}})
+			r.Retryables = append(r.Retryables, retry.RetryableHTTPStatusCode{Codes: transientStatuses})
 		})
 		// A large object may take any time. The client from loadConfig has the CA bundle.
 		o.HTTPClient = cfg.HTTPClient.(*awshttp.BuildableClient).WithTimeout(0).WithTransportOptions(failWhenStalled).Freeze()
 	})
 }
 
+// setAcceptEncodingAfterSigning keeps that header out of the signature, because proxies rewrite it.
+func setAcceptEncodingAfterSigning(stack *middleware.Stack) error {
+	setHeader, err := stack.Finalize.Remove("DisableAcceptEncodingGzip")
+	if err != nil {
+		return err
+	}
+	return stack.Finalize.Add(setHeader, middleware.After)
+}
+
+// failWhenStalled makes a transport give up a request after stallTimeout. It uses HTTP/1.1, because the pings and the
+// other streams of HTTP/2 keep a connection busy while one request stalls.
 func failWhenStalled(t *http.Transport) {
+	t.Protocols = new(http.Protocols)
+	t.Protocols.SetHTTP1(true)
+	t.TLSClientConfig.NextProtos = nil // the SDK has copied a transport that offers HTTP/2
 	t.IdleConnTimeout = stallTimeout / 2
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)

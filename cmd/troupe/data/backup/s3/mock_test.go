@@ -42,6 +42,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		log.Fatal(err)
 	}
+	firstBackoff = time.Millisecond
 	os.Exit(m.Run())
 }
 
@@ -140,6 +141,7 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			`<SessionToken>mock-secret-token</SessionToken><Expiration>%s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`,
 			r.PostFormValue("Action"), signer+"+"+path.Base(r.PostFormValue("RoleArn"))+r.PostFormValue("ExternalId"), expiry.Format(time.RFC3339))
 	default:
+		w.Header().Set("ETag", `"1"`)
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		fmt.Fprint(w, signer)
 	}
@@ -175,6 +177,7 @@ type setup struct {
 	config, credentials string   // the files in ~/.aws
 	script              string   // the body of ~/script
 	metadata            bool     // --s3-instance-metadata
+	virtualHost         bool     // --s3-virtual-host
 }
 
 // apply also creates a web identity token.
@@ -199,7 +202,7 @@ func (c *cloud) open(s setup) *Bucket {
 	c.Helper()
 	c.apply(s)
 	report := func(endpoint, identity string) { c.reported = append(c.reported, endpoint+" "+identity) }
-	b, err := Open(c.Context(), "s3://bucket/prefix", Options{AllowInstanceMetadata: s.metadata, OnConnect: report})
+	b, err := Open(c.Context(), "s3://bucket/prefix", Options{AllowInstanceMetadata: s.metadata, VirtualHost: s.virtualHost, OnConnect: report})
 	if err != nil {
 		c.Fatal(err)
 	}
