@@ -157,7 +157,7 @@ func describeLoss(r peermsg.LostWrites, copies []peermsg.KeptCopy, configFile st
 				configFile = " " + shellword.Quote(configFile)
 			}
 			lastCommon := max(first-1, 1) // 0 would mean no limit, and undo later writes
-			restore = fmt.Sprintf(", and bring them back with `troupe restore%s --from %s --zxid %v --path / --overwrite --unchanged-since %v --apply`",
+			restore = fmt.Sprintf(", and bring them back with `troupe restore%s --from %s --zxid %v --path / --overwrite --diverged-at %v --apply`",
 				configFile, dir, r.Zxid, lastCommon)
 		}
 		if !copies[i].Deleted {

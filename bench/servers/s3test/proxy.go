@@ -26,18 +26,21 @@ type FaultyProxy struct {
 	FailedRequests atomic.Int32
 }
 
-// StartFaultyProxy starts a proxy on loopback that ends with the test.
-func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
+func (s *Server) newForwarder(t testing.TB) *httputil.ReverseProxy {
 	target, err := url.Parse(s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	forward := &httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Transport: &http.Transport{DisableCompression: true},
+	return &httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Transport: &http.Transport{DisableCompression: true},
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
 			r.Out.Host = r.In.Host // the Host header is part of the request's signature
 		}}
-	p := new(FaultyProxy)
+}
+
+// StartFaultyProxy starts a proxy on loopback that ends with the test.
+func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
+	p, forward := new(FaultyProxy), s.newForwarder(t)
 	forward.ModifyResponse = func(r *http.Response) error {
 		stored := r.Request.Method == http.MethodPut && r.StatusCode == http.StatusOK
 		if part := p.OutageAfterPut.Load(); stored && part != nil && strings.Contains(r.Request.URL.Path, *part) {

@@ -141,7 +141,7 @@ func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
 			}})
 			lost := e.loseWrites(logDir)
 			e.up(0)
-			report := e.awaitMatch(1, "from zxid (\\w+) up to zxid (\\w+),.* `(troupe log .* --data (\\S+) .*?)`.* `(troupe restore .* --unchanged-since (\\w+) .*?)`")
+			report := e.awaitMatch(1, "from zxid (\\w+) up to zxid (\\w+),.* `(troupe log .* --data (\\S+) .*?)`.* `(troupe restore .* --diverged-at (\\w+) .*?)`")
 			if report[2] != lost.last.String() {
 				t.Errorf("the report ends at %s, want %v", report[2], lost.last)
 			}

@@ -13,6 +13,7 @@ import (
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/history"
 	"troupe/cmd/troupe/data/subtree"
+	"troupe/wire"
 )
 
 // isServerLog reports whether the --from of a subtree restore selects a server's own files rather than a backup.
@@ -31,8 +32,13 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 	case at.Zxid == 0 && at.Time.IsZero():
 		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
 	}
+	divergedAt, err := r.parseDivergedAt(cmd, dataDir)
+	if err != nil {
+		return err
+	}
+	r.plan.UnchangedSince = divergedAt // every write that the ensemble has after the fork is a later one
 	return r.restore(cmd, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
-		q := history.UndoQuery{SubtreeSelection: selection, IncludeUnverified: r.unverified}
+		q := history.UndoQuery{SubtreeSelection: selection, DivergedAt: divergedAt, IncludeUnverified: r.unverified}
 		if cfg := r.target.Config; cfg != nil && (dataDir == "" || target.IsSameFile(dataDir, cfg.DataDir)) {
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
@@ -43,6 +49,21 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 		}
 		return history.ExtractSubtree(dataDir, logDir, q)
 	})
+}
+
+// parseDivergedAt returns the value of --diverged-at, or 0.
+func (r *subtreeRestore) parseDivergedAt(cmd *cobra.Command, dataDir string) (wire.Zxid, error) {
+	if !cmd.Flags().Changed("diverged-at") {
+		return 0, nil
+	}
+	if dataDir == "" {
+		return 0, output.Usagef("--diverged-at needs --from, the directory that has the lost writes")
+	}
+	zxid, err := backup.ParseZxid(r.diverged)
+	if err != nil {
+		return 0, output.Usagef("--diverged-at: %w", err)
+	}
+	return zxid, output.RefuseFlags(cmd, "cannot be combined with --diverged-at", "as", "unchanged-since", "plan-id", "unverified")
 }
 
 // printUnproven lists what a server's log no longer has. It returns how many of those znodes the plan leaves out.

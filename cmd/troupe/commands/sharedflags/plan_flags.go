@@ -65,6 +65,7 @@ func (f *Plan) Parse() (err error) {
 		}
 	}
 	switch {
+	case f.Id == "" && f.since == "":
 	case f.Id == "":
 		f.UnchangedSince = f.SinceZxid
 	case f.since == "":

@@ -9,15 +9,17 @@ import (
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/compare"
 )
 
 const compareLong = `Compare two trees: every znode with its data, its ACL and all fields of its
 stat. Each tree is given as the address of a running server, or as a server's
 data directory or zoo.cfg. The servers may be Apache ZooKeeper or Troupe. A
-directory troupe.before-... with a server's earlier data works too. Missing
-znodes and differing values are listed before stats that differ. On a server's
-machine, root needs no TLS or SASL flags for that server.
+directory troupe.before-... with a server's earlier data works too, and so does
+a backup, whose last state is compared. Missing znodes and differing values are
+listed before stats that differ. On a server's machine, root needs no TLS or SASL
+flags for that server.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
 /zookeeper/config are left out, since they differ from server to server. The
@@ -29,6 +31,7 @@ const compareExample = `  troupe compare old1:2181 new1:2181 --auth digest:super
 func newCompare() *cobra.Command {
 	var o compare.Options
 	var login remote.Flags
+	var store sharedflags.Store
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:     "compare A B",
@@ -37,7 +40,7 @@ func newCompare() *cobra.Command {
 		Example: compareExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return output.Usagef("compare needs two arguments, each a server address, a data directory or a zoo.cfg; got %d", len(args))
+				return output.Usagef("compare needs two arguments, each a server address, a data directory, a zoo.cfg or a backup; got %d", len(args))
 			}
 			return nil
 		},
@@ -49,6 +52,9 @@ func newCompare() *cobra.Command {
 				return err
 			}
 			o.Log = output.ProblemLog(cmd.ErrOrStderr())
+			o.OpenBackup = func(location string) (*backup.Store, error) {
+				return store.Open(cmd.Context(), location, cmd.ErrOrStderr())
+			}
 			defer tuneGC(cmd.Context(), true)()
 			result, err := compare.Trees(cmd.Context(), [2]string(args), o)
 			switch {
@@ -66,6 +72,7 @@ func newCompare() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&o.Path, "path", "/", "compare only this subtree")
 	login.Bind(cmd)
+	store.Bind(cmd)
 	output.BindJSON(cmd, &asJSON)
 	cmd.Flags().IntVar(&o.Limit, "most", 20, "print at most this many differences; 0 prints all")
 	return cmd

@@ -25,7 +25,8 @@ type SubtreeSelection struct {
 	Target      RecoveryTarget
 	Path        string
 	RestorePath string // the destination path; equal to Path for a restore in place
-	// ChangedSince, if not 0, makes ExtractSubtree fill in ExtractedSubtree.History.
+	// ChangedSince, if not 0, is a zxid of the running ensemble. ExtractedSubtree.History then has the changes since, but only
+	// from a source that is known to be that ensemble's history: another one's zxids say nothing about it.
 	ChangedSince wire.Zxid
 }
 
@@ -109,6 +110,9 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, formatTime(x.Time))
 	}
 	x.endHistory()
+	if unread != nil && !s.isTargetsOwn { // nothing shows that the running ensemble continues this timeline
+		x.History = subtree.History{}
+	}
 	if x.damage != nil {
 		x.recordGap(nil, fmt.Sprintf("the log after %v could not be read: %v", x.tree.AppliedZxid(), x.damage))
 	} else if unread != nil {

@@ -28,6 +28,12 @@ import (
 // aside.
 func HasServerFiles(dir string) bool { return hasFiles(dir, "state") || hasFiles(dir, "log") }
 
+// HasPartOfServerFiles reports whether a directory is only the dataDir or only the dataLogDir of a server that has both.
+func HasPartOfServerFiles(dir string) bool {
+	files := filepath.Join(dir, metadata.DirName)
+	return hasFiles(files, "state") != hasFiles(files, "log")
+}
+
 // hasFiles reports whether a directory directly holds a server's files of a kind, "state" or "log".
 func hasFiles(dir, kind string) bool {
 	if _, err := os.Stat(filepath.Join(dir, "troupe")); err == nil {

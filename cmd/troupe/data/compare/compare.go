@@ -50,7 +50,7 @@ type Result struct {
 const maxReadAttempts = 3
 
 // Trees compares two trees. Each name is a server's data directory or zoo.cfg, a directory with data that a server has set
-// aside, or the addresses of running servers.
+// aside, a backup, or the addresses of running servers.
 func Trees(ctx context.Context, names [2]string, o Options) (r Result, err error) {
 	var sources [2]source
 	for i, name := range names { // in turn, because both may lock the same directory

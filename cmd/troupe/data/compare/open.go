@@ -3,6 +3,7 @@ package compare
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,9 @@ import (
 	"troupe/cmd/troupe/cmdutil/target"
 	"troupe/cmd/troupe/data/backup"
 	"troupe/persistence"
+	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
+	"troupe/persistence/zookeeper"
 	"troupe/wire/client"
 	"troupe/wire/schema"
 )
@@ -30,11 +33,15 @@ type Options struct {
 	Limit    int              // the most differences to return; 0 for all
 	Identity *remote.Identity // for running servers
 	Log      zerolog.Logger
+	// OpenBackup opens a backup's location, with the user's timeline and S3 options.
+	OpenBackup func(location string) (*backup.Store, error)
 }
 
 func open(ctx context.Context, name string, o Options) (source, error) {
 	info, err := os.Stat(name)
 	switch {
+	case backup.IsURL(name), err == nil && info.IsDir() && isBackup(name):
+		return readBackup(name, o)
 	case err != nil && !strings.Contains(name, "/"):
 		options, auth := o.Identity.ClientOptions()
 		if options.Servers, _, err = client.ParseServers(name); err != nil {
@@ -55,6 +62,9 @@ func open(ctx context.Context, name string, o Options) (source, error) {
 	case info.IsDir():
 		if path := target.ConfigPathOf(ctx, name); path != "" {
 			return open(ctx, path, o)
+		}
+		if backup.HasPartOfServerFiles(name) {
+			return nil, errors.New("the directory has only a part of a server's data, which has a dataDir and a dataLogDir: give its zoo.cfg")
 		}
 		cfg := config.Default()
 		cfg.DataDir, cfg.DataLogDir = name, name
@@ -98,18 +108,70 @@ func readStored(cfg *config.Config, o Options) (source, error) {
 	if err != nil {
 		return nil, err
 	}
-	trusting := *cfg
-	trusting.TrustCopied = true // a comparison is how an operator judges doubtful files
-	var tree *znode.Tree
-	if standing.HasData {
-		var s *logreplay.OfflineData
-		s, err = logreplay.ReadOfflineData(cfg, persistence.Options{}, o.Log)
-		if err == nil {
-			tree = s.Tree
+	if !standing.HasData {
+		if isBackup(cfg.DataDir) {
+			return readBackup(cfg.DataDir, o)
 		}
-		err = errors.Join(err, datadir.ReturnToOwner(cfg))
-	} else if tree, _, err = importer.CheckImport(&trusting, persistence.Options{}, o.Log); err == nil && tree == nil {
-		err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
+		tree, err := readZooKeeperFiles(cfg, o.Log)
+		if err == nil && tree == nil {
+			err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
+		}
+		return storedTree{tree}, err
+	}
+	data, err := logreplay.ReadOfflineData(cfg, persistence.Options{}, o.Log)
+	if err := errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
+		return nil, err
+	}
+	return storedTree{data.Tree}, nil
+}
+
+// readZooKeeperFiles returns the tree in Apache ZooKeeper's files, or nil if there are none. Unlike an import, it accepts a digest
+// mismatch, because a comparison is how an operator judges such files.
+func readZooKeeperFiles(cfg *config.Config, log zerolog.Logger) (*znode.Tree, error) {
+	if cfg.TrustCopied {
+		tree, _, err := importer.CheckImport(cfg, persistence.Options{}, log)
+		return tree, err
+	}
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
+	if files == nil || err != nil {
+		return nil, err
+	}
+	files.LimitReader = importer.NewMemoryLimitedReader
+	var restorer *znode.Restorer
+	found, err := files.Load(func() zookeeper.Tree {
+		restorer = znode.NewRestorer(zookeeper.SessionPassword)
+		return restorer
+	}, func(zookeeper.Progress) {})
+	const trust = "To compare only what these files have, give a zoo.cfg with this dataDir and trustCopiedData=true"
+	switch {
+	case err != nil:
+		return nil, err
+	case found.NoLog && files.ExportedZxid != found.Zxid:
+		return nil, fmt.Errorf("%s has no transaction log, so the writes after that snapshot are missing: "+
+			"give ZooKeeper's zoo.cfg, which has its dataLogDir. %s", found.Snapshot, trust)
+	case found.SkippedZxid > found.Zxid:
+		return nil, fmt.Errorf("the snapshot at zxid %v is damaged, and the other files end at zxid %v. %s", found.SkippedZxid, found.Zxid, trust)
+	case found.DigestMismatch.Zxid != 0:
+		log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", found.DigestMismatch.Zxid).
+			Msg("the tree in these files does not match the digest in ZooKeeper's transaction log")
+	}
+	return restorer.Tree(found.Zxid, nil), nil
+}
+
+// isBackup reports whether a directory is a backup, whose snapshots look like those of Apache ZooKeeper.
+func isBackup(dir string) bool {
+	return backup.IsBackupDir(dir) && !backup.HasServerFiles(filepath.Join(dir, metadata.DirName))
+}
+
+// readBackup rebuilds the last state of a backup.
+func readBackup(location string, o Options) (source, error) {
+	store, err := o.OpenBackup(location)
+	if err != nil {
+		return nil, err
+	}
+	tree, digestMismatch, err := store.LatestTree()
+	if digestMismatch != nil {
+		o.Log.Warn().Str("code", "backup_digest_mismatch").Err(digestMismatch).Msg("the backup's tree does not match the digest that the server had")
 	}
 	return storedTree{tree}, err
 }

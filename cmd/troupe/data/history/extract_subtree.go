@@ -18,6 +18,9 @@ type UndoQuery struct {
 	// LiveZxid is a recent zxid of the running ensemble, which a log must reach to count as current. It is 0 if the
 	// files may be another ensemble's.
 	LiveZxid wire.Zxid
+	// DivergedAt, if not 0, is the last zxid that the files share with the ensemble. The result then has only what the
+	// writes after it have changed.
+	DivergedAt wire.Zxid
 	// IncludeUnverified also returns the znodes that are rebuilt from requests whose results are unknown.
 	IncludeUnverified bool
 }
@@ -65,13 +68,15 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 	}
 	q.Target = backup.RecoveryTarget{Zxid: target}
 	result := &RecoveredSubtree{MayBeUncommitted: target > l.committed}
-	hasDiverged := l.isSetAside && q.ChangedSince != 0 && q.ChangedSince < target
-	if hasDiverged && q.RestorePath == q.Path && l.tree.AppliedZxid() <= target {
+	if q.DivergedAt != 0 {
 		if err := l.extractLostWrites(q, result); err != nil {
 			return nil, err
 		}
 		result.Zxid, result.Time = target, at
 		return result, nil
+	}
+	if q.LiveZxid == 0 {
+		q.ChangedSince = 0
 	}
 	var early *earlyRequests
 	if checkpoint := l.tree.AppliedZxid(); checkpoint > target {

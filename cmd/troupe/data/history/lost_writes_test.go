@@ -32,7 +32,7 @@ func TestExtractLostWrites_ReturnsOnlyChangedZnodesAndTheirAncestors(t *testing.
 	}}
 	var q UndoQuery
 	q.Path = "/a"
-	q.ChangedSince = wire.Zxid(len(common))
+	q.DivergedAt = wire.Zxid(len(common))
 	q.Target.Zxid = wire.Zxid(len(common) + len(lost))
 	var result RecoveredSubtree
 	require.NoError(t, log.extractLostWrites(q, &result))

@@ -11,10 +11,11 @@ import (
 // Fork describes lost writes: those that the source has after Options.UnchangedSince, where its history and the server's
 // have diverged. A plan then redoes them, and has a Conflict wherever that might undo a later write.
 type Fork struct {
-	// Created has the sorted paths of the znodes that the lost writes have created.
+	// Created has the sorted paths of the znodes that the lost writes have created, except those that replace
+	// a znode from before the fork: if the server lacks that one, a later write has deleted it.
 	Created []string
-	// Before and After have the children of the znodes below which the lost writes have created or deleted any. Before is
-	// empty if the source's log does not reach back to the fork. The names of After are sorted.
+	// Before and After have the children of the znodes below which the lost writes have created or deleted any, or that they
+	// have replaced. Before is empty if the source's log does not reach back to the fork. The names of After are sorted.
 	Before map[string]Children
 	After  map[string][]string
 }
