@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,30 +21,31 @@ import (
 	"troupe/wire"
 )
 
-// dueForMerge is a backup to which the next one adds a write, and then merges all its logs.
+// dueForMerge is a backup to which the next one adds a write, and then merges the three logs before its second snapshot.
 type dueForMerge struct {
 	cfg, dir string
-	// before and after are the data digests without and with that write, from restores that no S3 store is part of.
-	before, after string
+	// These come from restores that no S3 store is part of: within those logs, and at the end without and with that write.
+	inMerged, before, after restorePointJSON
 }
 
-func newDueForMerge(t *testing.T, logBytes int) (b dueForMerge) {
-	const logsPerMerge = 32
+func newDueForMerge(t *testing.T, megabytesPerLog int) (b dueForMerge) {
 	s := cmdtest.Foreground(t, cmdtest.AdminPort(t), "admin.serverAddress=127.0.0.1", "forceSync=no")
 	c := cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
 	cmdtest.Create(t, c, "/value", wire.ModePersistent)
-	backUpWrite := func(to string) {
-		_, err := c.Set(wait.WithTimeout(t, cmdtest.Timeout), "/value", make([]byte, logBytes), -1)
-		require.NoError(t, err)
-		cmdtest.Expect(t, 0, "has all data", "backup", b.cfg, "--to", to)
-	}
 	b.cfg, b.dir = cmdtest.ConfigOf(s), filepath.Join(t.TempDir(), "backup")
-	for range logsPerMerge { // the first copies the snapshot
-		backUpWrite(b.dir)
+	backUp := func(to string, megabytes int, flags ...string) restorePointJSON {
+		for _, size := range append(slices.Repeat([]int{1e6}, megabytes), 1) {
+			_, err := c.Set(wait.WithTimeout(t, cmdtest.Timeout), "/value", make([]byte, size), -1)
+			require.NoError(t, err)
+		}
+		cmdtest.Expect(t, 0, "has all data", append([]string{"backup", b.cfg, "--to", to}, flags...)...)
+		return wantTimeline(t, 1, "--from", to)
 	}
-	reference := filepath.Join(t.TempDir(), "reference")
-	backUpWrite(reference)
-	b.before, b.after = wantTimeline(t, 1, "--from", b.dir).Digest, wantTimeline(t, 1, "--from", reference).Digest
+	backUp(b.dir, 0)
+	backUp(b.dir, megabytesPerLog)
+	b.inMerged = backUp(b.dir, megabytesPerLog)
+	b.before = backUp(b.dir, megabytesPerLog, "--whole")
+	b.after = backUp(filepath.Join(t.TempDir(), "reference"), 0)
 	return b
 }
 
@@ -59,8 +61,8 @@ func upload(t *testing.T, store *s3test.Server, dir, prefix string) {
 }
 
 // restoredDigest returns the digest of a restore from a location, or "" and the output if the restore fails.
-func restoredDigest(t *testing.T, url, location string) (digest, output string) {
-	status, output := withS3(t, url, "restore", "--from", location, "--dry-run", "--json")
+func restoredDigest(t *testing.T, url, location string, flags ...string) (digest, output string) {
+	status, output := withS3(t, url, append([]string{"restore", "--from", location, "--dry-run", "--json"}, flags...)...)
 	if status != 0 {
 		return "", output
 	}
@@ -92,8 +94,11 @@ func (c gatewayCase) run(t *testing.T, store *s3test.Server, b dueForMerge) {
 		t.Errorf("the backup fails: %s", out)
 	}
 	stored, restoreOut := restoredDigest(t, store.URL, location)
-	if isKept := stored == b.after || status != 0 && stored == b.before; !isKept || strings.Contains(restoreOut, "amaged") {
+	if isKept := stored == b.after.Digest || status != 0 && stored == b.before.Digest; !isKept || strings.Contains(restoreOut, "amaged") {
 		t.Fatalf("the backup exits with %d: %s\nA restore then gives %s", status, out, restoreOut)
+	}
+	if got, restoreOut := restoredDigest(t, store.URL, location, "--zxid", b.inMerged.Zxid.String()); got != b.inMerged.Digest {
+		t.Errorf("the backup exits with %d: %s\nA restore from the merged logs then gives %s", status, out, restoreOut)
 	}
 	if reads := c.kind == s3test.GetManifest || c.kind == s3test.GetFile || c.kind == s3test.List; !reads || c.name == "Stall" {
 		return
@@ -108,7 +113,7 @@ func TestS3_BackupThroughAFaultyGatewayCanBeRestored(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	store := s3test.Start(t)
-	small, multipart := newDueForMerge(t, 10), newDueForMerge(t, 530_000)
+	small, multipart := newDueForMerge(t, 0), newDueForMerge(t, 6)
 	backups := map[s3test.RequestKind]dueForMerge{
 		s3test.GetManifest: small, s3test.GetFile: small, s3test.PutProbe: small, s3test.PutManifest: small, s3test.PutFile: small,
 		s3test.List: small, s3test.Delete: small, s3test.ListUploads: small,
@@ -126,7 +131,7 @@ func TestS3_BackupThroughAFaultyGatewayCanBeRestored(t *testing.T) {
 	}
 	// The cases mostly wait, so more of them run at once than t.Parallel allows. The stalls all wait together.
 	var running sync.WaitGroup
-	slots := make(chan struct{}, 8)
+	slots := make(chan struct{}, 6)
 	for _, c := range cases {
 		running.Go(func() {
 			if c.name != "Stall" {
