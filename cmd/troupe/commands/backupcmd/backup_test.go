@@ -212,9 +212,9 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 			t.Fatalf("timed out; last output %q, errors %q", out, errs)
 		}
 	}
-	_, h := cmdtest.Changes(t, "/", "--below", "--data", to)
-	if len(h.Gaps) != 2 {
-		t.Errorf("history = %+v, want two gaps", h)
+	_, h := cmdtest.Changes(t, "/", "--below", "--data", to, "--timeline", "1")
+	if len(h.Gaps) != 1 {
+		t.Errorf("history = %+v, want one gap", h)
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
