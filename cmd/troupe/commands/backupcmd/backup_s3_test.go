@@ -33,7 +33,7 @@ import (
 // withS3 runs the binary against the S3 endpoint at url. The test fails if the binary prints a credential.
 func withS3(t *testing.T, url string, args ...string) (status int, output string) {
 	t.Helper()
-	cmd := exec.CommandContext(wait.WithTimeout(t, cmdtest.Timeout), cmdtest.Binary(t), args...)
+	cmd := exec.CommandContext(wait.WithTimeout(t, 3*cmdtest.Timeout), cmdtest.Binary(t), args...) // a stalled request alone takes 20 s
 	cmd.Env = append(os.Environ(), s3test.Env(url)...)
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
