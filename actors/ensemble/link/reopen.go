@@ -78,7 +78,12 @@ func (p *peerConn) connections() (all []*resumableConn) {
 	return slices.DeleteFunc(all, func(c *resumableConn) bool { return !c.isEnabled.Load() })
 }
 
-func (c *resumableConn) socket() *quorumport.Socket { return c.current.Load().socket }
+// socket waits for a move that is under way, since the peer may already have acted on its answer.
+func (c *resumableConn) socket() *quorumport.Socket {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.current.Load().socket
+}
 
 // replaceRevoked reopens the link if it rests on revoked credentials. It reports whether it has taken the link down instead.
 func (p *peerConn) replaceRevoked(ctx context.Context) (isDown bool) {
