@@ -11,6 +11,9 @@ import (
 // because its watches there would fall silent.
 func (s *client) userWithLostGrant(cfg *config.Config) string {
 	earlier, current := s.grants.Load(), cfg.CurrentGrants()
+	if earlier == current {
+		return ""
+	}
 	if lost, found := current.Lost(earlier, s.identities()); found {
 		return authn.Credential{ID: lost.Identity}.User()
 	}

@@ -41,7 +41,10 @@ func (s *client) revokedUser(cfg *config.Config) (user string, why connection.Re
 		ids := secure.Identities()
 		return authn.Credential{ID: ids[len(ids)-1]}.User(), session.CertificateWithdrawn
 	}
-	return s.userWith(cfg, authn.CredentialRevoked), session.CredentialRevoked
+	if user := s.userWith(cfg, authn.CredentialRevoked); user != "" {
+		return user, session.CredentialRevoked
+	}
+	return s.userWithLostGrant(cfg), session.GrantLost
 }
 
 // list returns the open connections. Judging one may verify a signature, for which the gateway should not wait.

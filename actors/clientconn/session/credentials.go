@@ -13,6 +13,9 @@ const CredentialRevoked connection.Reason = "connection closed: a reload has rem
 // CertificateWithdrawn is why a connection is closed whose certificate would not be accepted again.
 const CertificateWithdrawn connection.Reason = "connection closed: its certificate has been revoked, or a reload has removed its CA"
 
+// GrantLost is why a connection is closed whose grants have shrunk.
+const GrantLost connection.Reason = "connection closed: a reload has narrowed or removed one of its grants"
+
 // Credentials returns what the connection has authenticated with. Any goroutine may call it.
 func (s *Session) Credentials() []authn.Credential {
 	if all := s.credentials.Load(); all != nil {

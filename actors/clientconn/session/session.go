@@ -181,7 +181,9 @@ func (s *Session) Receive(c actor.Context) {
 		}
 		do = s.conn.OnSessionVerified(m, do)
 	case *responder.EphemeralsChecked:
-		do = s.conn.OnEphemeralsChecked(m, do)
+		do = s.onEphemeralsChecked(c, m, do)
+	case *resumeRefused:
+		do = s.conn.OnEphemeralsChecked(m.verdict, do)
 	case *responder.Attached:
 		if s.createsSession && hasHungUp(s.in.raw) { // the reader may notice too late that nobody will learn of the session
 			s.performActions(c, s.conn.OnClientClosed(nil))

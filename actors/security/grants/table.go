@@ -175,9 +175,6 @@ func (t *Table) Without(other *Table) (all []Grant) {
 // Lost returns one of the identities' grants in an earlier table whose access they lack in this one. A grant that a wider one
 // has replaced is not lost, nor is one that another of the identities has too.
 func (t *Table) Lost(earlier *Table, ids []wire.ID) (lost Grant, found bool) {
-	if t == earlier {
-		return Grant{}, false
-	}
 	for _, g := range earlier.Of(ids) {
 		if !t.Allows(ids, g.Path, g.Access.rights()) {
 			return g, true
