@@ -27,6 +27,7 @@ type Profile struct {
 	ClientPortInLine  bool   `json:"clientPortInLine"`  // the client port is in the server.N lines instead of its own key
 	TLSPortOnly       bool   `json:"tlsPortOnly"`       // the servers have no plaintext client port
 	RequireClientAuth bool   `json:"requireClientAuth"` // each client needs a certificate and SASL
+	Grants            bool   `json:"grants,omitempty"`  // the servers enforce grants and quotas
 	Prometheus        bool   `json:"prometheus"`        // the servers have a port for metrics
 	FourLetterWords   string `json:"fourLetterWords"`   // the whitelist; "" for the default
 }
@@ -63,6 +64,7 @@ func (o *Options) drawProfile(isSet func(flag string) bool) {
 	o.Profile.drawAddresses(rand.New(rand.NewPCG(o.Seed, addressStream)))
 	if o.ManualProfile {
 		o.Profile = o.Profile.likeManual()
+		o.Profile.Grants = o.PreviousBinary == "" // release 0.14.0 refuses to start with them
 	}
 }
 

@@ -101,7 +101,9 @@ func (d *Deployment) InstallSites(e *mesh.Ensemble, spec mesh.Spec) error {
 	// Without a quorum secret, the backup needs the super user to fail over to another member.
 	jaas := fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n user_super=%q\n user_%s=%q\n user_%s=%[3]q;\n};\n",
 		superSASLPassword, chaos.AppUser, chaos.AppPassword, relayUser)
+	grants := fmt.Sprintf("/ rw sasl:%s\n/ rw sasl:%s\nend\n", chaos.AppUser, relayUser) // the checks read the whole tree
 	return errors.Join(d.installHostsFile(),
+		chaos.InstallStore(d.sharedFile("grants"), []byte(grants)),
 		chaos.InstallStore(d.sharedFile("jaas.conf"), []byte(jaas)),
 		chaos.InstallStore(d.sharedFile("client-ca.pem"), clientCA.CertificatePEM()),
 		clientCA.IssueTo(0, d.sharedFile(clientCertificate)),
@@ -210,6 +212,9 @@ func (d *Deployment) configureMachine(machine int, spec *servers.ServerSpec) {
 	lines = append(lines, d.clientPortLines(machine)...)
 	if profile.SASL {
 		lines = append(lines, "superUser=super", "java.security.auth.login.config="+d.sharedFile("jaas.conf"))
+	}
+	if profile.Grants {
+		lines = append(lines, "authProvider.grants="+d.sharedFile("grants"), "enforceQuota=true")
 	}
 	if profile.Prometheus {
 		lines = append(lines, "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider")
