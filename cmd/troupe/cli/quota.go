@@ -169,6 +169,9 @@ func setQuota(c *invocation) error {
 	}
 	c.warnIfExceeded("count", limits, "count", "countHardLimit", used)
 	c.warnIfExceeded("bytes", limits, "bytes", "byteHardLimit", used)
+	if c.hasFlag('N') || c.hasFlag('B') {
+		c.warnIfQuotaIsNotEnforced()
+	}
 	return nil
 }
 

@@ -238,6 +238,7 @@ func (s *shell) perform(ctx context.Context, a *result, words []string) error {
 	if err = cmd.run(c); err == nil && (p.hasFlag('w') || words[0] == "addWatch") {
 		s.hasWatch = true
 	}
+	c.explainMissingGrant(words[0], err)
 	return err
 }
 

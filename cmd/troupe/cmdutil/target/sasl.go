@@ -11,14 +11,15 @@ import (
 	"troupe/wire/client"
 )
 
-// SASLLogin returns the SASL client for a server that requires SASL, or nil. Without a SASL user in auth, it uses one
+// SASLLogin returns the SASL client for a server that requires SASL or has grants, or nil. Without a SASL user in auth, it uses one
 // from the server's JAAS file. DIGEST-MD5 does not send the password.
 func SASLLogin(cfg *config.Config, own bool, auth string) (func(string) (client.Login, error), error) {
 	l := &cfg.Secure.Login
 	user, password, given := strings.Cut(strings.TrimPrefix(auth, "sasl:"), ":")
 	given = given && strings.HasPrefix(auth, "sasl:")
 	unread := given && !l.SASL() // this user can't read the JAAS file
-	if !unread && (!l.SASL() || !slices.Contains(l.Required, "sasl")) {
+	isNeeded := slices.Contains(l.Required, "sasl") || cfg.Grants != nil && len(l.Users) > 0
+	if !unread && (!l.SASL() || !isNeeded) {
 		return nil, nil
 	}
 	if l.Kerberos != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire"
 	"troupe/wire/treewalk"
@@ -60,6 +61,7 @@ func newLocks() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			flags.need = grantNeed{path: root, rights: grants.Read}
 			rows, unreadable, err := listContenders(cmd, &flags, root)
 			if err != nil {
 				return flags.explainRefusal(err)

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/wrapped"
 	"troupe/cmd/troupe/wrapped/job"
@@ -83,6 +84,7 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 		KillAfter:    time.Duration(w.killAfter),
 		AnnounceWait: term.IsTerminal(syscall.Stderr),
 	}}
+	w.need = grantNeed{path: w.path, rights: grants.Write}
 	if err := w.resolve(cmd); err != nil {
 		return w.failure(err)
 	}

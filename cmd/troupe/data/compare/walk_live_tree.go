@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -72,6 +73,10 @@ func (t *liveTree) walk(ctx context.Context, root string, visit func(node)) (cha
 		case errors.Is(z.err, wire.NoNode):
 			changed = true
 		case errors.Is(z.err, wire.NoAuth):
+			own, _ := remote.ReadGrants(ctx, t.conn.API, "") // without an answer, the general advice will do
+			if err := own.Check(e.Path, grants.Read); err != nil {
+				return err
+			}
 			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth or --auth-file", e.Path, z.err)
 		case z.err != nil:
 			return fmt.Errorf("%s: %w", e.Path, z.err)

@@ -239,6 +239,8 @@ type state struct {
 	data []byte
 	acl  []wire.ACL
 	stat wire.Stat
+	// missingGrant says why the code is NoAuth, if the znode is an ancestor of the client's grants.
+	missingGrant error
 }
 
 // readZnodes reads the data and ACLs of znodes.
@@ -271,7 +273,7 @@ func (c *Conn) readZnodes(ctx context.Context, paths []string) ([]state, error) 
 			return nil, fmt.Errorf("read %s: %w", QuotePath(paths[i]), s.code)
 		}
 	}
-	return states, nil
+	return states, c.confirmUnreadable(ctx, paths, states)
 }
 
 // nextSequence returns the number of a znode's next sequential child, or on Keeper an upper bound of it.

@@ -115,6 +115,9 @@ func (p *planPass) compareBatch(ctx context.Context, batch []*Node) error {
 }
 
 func (p *planPass) compareNode(ctx context.Context, n *Node, live *state) error {
+	if live.missingGrant != nil && !n.IsAboveSubtree {
+		return live.missingGrant
+	}
 	up := &parent{}
 	if n.Path == "/" { // it is the first node
 		p.ancestors = nil

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/security/grants"
 	"troupe/wire"
 )
 
@@ -17,17 +18,28 @@ import (
 const missingParent = "/zookeeper/none/none"
 
 // preflight returns an error, before anything is written, if the server would refuse a znode of the plan because of its
-// size, kind or ACL. Permissions and quotas are not checked.
+// size, kind or ACL, or for lack of a grant. Permissions and quotas are not checked.
 func (p *Plan) preflight(ctx context.Context) error {
 	const maxProbes = readBatch // limits the probes, since each one adds a failed write to the server's WAL
 	if p.conn.serverIsKeeper || p.Empty() {
 		return nil
+	}
+	own, err := p.conn.readGrants(ctx)
+	if err != nil {
+		return err
 	}
 	var probes []wire.Request
 	var of []*planStep
 	var largest *planStep
 	for _, steps := range []*table[planStep, *planStep]{&p.writes, &p.finalACLChanges} {
 		for s := range steps.all {
+			if err := own.Check(s.Path, grants.Write); err != nil {
+				return fmt.Errorf("%w. Nothing was written", err)
+			}
+			probePath := missingParent
+			if own != nil { // a path that is never valid, within the grant
+				probePath = ChildPath(s.Path, ".")
+			}
 			if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
 				largest = s
 			}
@@ -35,7 +47,7 @@ func (p *Plan) preflight(ctx context.Context) error {
 				return (o.Kind == wire.TTL) == (s.Kind == wire.TTL) && slices.Equal(o.ACL, s.ACL)
 			}
 			if (s.kind == createNode || s.kind == setACL) && len(probes) < maxProbes && !slices.ContainsFunc(of, isAlike) {
-				probes = append(probes, &wire.Multi{Ops: []wire.Request{s.createRequest(missingParent)}})
+				probes = append(probes, &wire.Multi{Ops: []wire.Request{s.createRequest(probePath)}})
 				of = append(of, &planStep{Node: &Node{Path: s.Path, ACL: s.ACL, Kind: s.Kind, Line: s.Line}})
 			}
 		}

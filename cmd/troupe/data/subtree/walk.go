@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/actors/security/grants"
 	"troupe/wire"
 	"troupe/wire/treewalk"
 )
@@ -41,6 +42,9 @@ type walker struct {
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
 	if c.isSystemPath(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
+	}
+	if err := c.checkGrant(ctx, root, grants.Read); err != nil {
+		return err
 	}
 	w := &walker{Conn: c, skip: skip}
 	read := func(batch []*treewalk.Entry[*visitedZnode]) error { return w.readAhead(ctx, batch) }
