@@ -40,6 +40,8 @@ func (s *consoleService) admitLogin(w http.ResponseWriter, r *http.Request, ids 
 	switch {
 	case err != nil:
 		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
+	case why != "" && s.o.Info.Config.Grants != nil:
+		writeConsoleError(w, http.StatusForbidden, "grants", why)
 	case why != "":
 		writeConsoleError(w, http.StatusForbidden, "admission", why)
 	}
