@@ -65,7 +65,7 @@ func (g *Grants) Missing(znodePath string, needed grants.Rights) string {
 	}
 	refusal, all := fmt.Sprintf("no grant lets you %s %s", needed.Verb(), absolute), g.table.All()
 	if len(all) == 0 {
-		return refusal + "; you have no grants: check --auth, and see 'troupe help grants'"
+		return refusal + "; you have no grants: check --auth, and see 'troupe help access-control'"
 	}
 	var names []string
 	for _, one := range all[:min(len(all), maxListedGrants)] {
