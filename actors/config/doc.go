@@ -2,8 +2,8 @@
 //
 // It decides what every key means: which ones work, which ones are accepted without effect (a Warning),
 // and which ones prevent the start (a Problem). A key prevents the start if ignoring it would let in
-// clients that the file keeps out, or change which servers make a quorum. The package does not open
-// listeners, create directories or look into them. Only Load and LoadPartial read files and the environment.
+// clients that the file keeps out, or change which servers make a quorum. The package reads the
+// environment and the files that the configuration names. It opens no listener, and creates no directory.
 //
 // Data flows one way: bytes -> package properties -> one rule for each key (keys_*.go) -> checks across
 // keys (validate.go) -> Config. No other package parses or validates settings. Files by their names:

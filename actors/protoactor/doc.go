@@ -19,7 +19,7 @@
 //	SendNext       the sender's, once it is idle    the last thing that an actor does, to a receiver that may take long
 //	Broadcast      one goroutine per CPU            thousands of receivers, as in a watch fan-out
 //
-// Use Context.Send unless a benchmark shows a gain. The manual's page on optimizations has the gain of each.
+// Use Context.Send unless a benchmark shows a gain. .github/contributing/optimizations.md has the gain of each.
 //
 // # Actors that run inline
 //

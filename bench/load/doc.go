@@ -5,7 +5,7 @@
 // ceiling). This process generates the load, with wire/client. Targets are measured alternately (A B B A), and each
 // result is the median of several runs, so that a temporary slowdown of the machine affects all targets alike.
 //
-// No test fails because of a timing. The tables show which rows meet the project's performance targets.
+// No test fails because of a timing.
 //
 //	Options -> Run -> Report -> WriteMarkdown, report.WriteJSON
 //
