@@ -7,6 +7,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/cmdutil/output"
+	"troupe/cmd/troupe/cmdutil/quota"
 	"troupe/cmd/troupe/cmdutil/remote"
 	"troupe/wire"
 )
@@ -56,9 +57,9 @@ func (c *invocation) requirement(name string) (znodePath string, needed grants.R
 	case "set", "put", "delete", "deleteall", "setAcl":
 		return znodePath, grants.Write
 	case "listquota":
-		return path.Join(quotaRoot, znodePath), grants.Read
+		return path.Join(quota.Root, znodePath), grants.Read
 	case "setquota", "delquota":
-		return path.Join(quotaRoot, znodePath), grants.Write
+		return path.Join(quota.Root, znodePath), grants.Write
 	}
 	return znodePath, grants.Read
 }

@@ -124,7 +124,7 @@ func (d *Deployment) createSubtrees(ctx context.Context, super superSession, t T
 		return nil
 	}
 	for _, path := range t.Write {
-		if _, err := quota.Set(ctx, super.API, path, t.Quota); err != nil {
+		if _, _, err := quota.Set(ctx, super.API, path, t.Quota); err != nil {
 			return err
 		}
 	}

@@ -111,25 +111,50 @@ func Usage(ctx context.Context, api client.API, path string) (Values, error) {
 	return read(ctx, api, usageZnode(path))
 }
 
-// Set changes some limits of a subtree, and returns all of them. It creates the znode with the usage if that is missing, also
-// for an old quota, which the server does not enforce without it.
-func Set(ctx context.Context, api client.API, path string, changes Values) (Values, error) {
+// Set changes some limits of a subtree, and returns all of them with the subtree's usage.
+func Set(ctx context.Context, api client.API, path string, changes Values) (limits, used Values, err error) {
 	if err := checkDescendants(ctx, api, path); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := checkAncestors(ctx, api, path); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	limits, err := Change(ctx, api, path, changes)
-	if errors.Is(err, wire.NoNode) {
+	if limits, err = Change(ctx, api, path, changes); errors.Is(err, wire.NoNode) {
 		limits = Values{Count: -1, Bytes: -1, HardCount: -1, HardBytes: -1}
 		maps.Copy(limits, changes)
-		err = createMissing(ctx, api, LimitsZnode(path), []byte(limits.String()))
+		err = create(ctx, api, path, limits)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return limits, createMissing(ctx, api, usageZnode(path), []byte(Values{Count: 0, Bytes: 0}.String()))
+	if used, err = Usage(ctx, api, path); !errors.Is(err, wire.NoNode) {
+		return limits, used, err
+	}
+	// An earlier call was interrupted. The server enforces no quota without this znode.
+	if err := createUsage(ctx, api, path); err != nil {
+		return nil, nil, err
+	}
+	used, err = Usage(ctx, api, path)
+	return limits, used, err
+}
+
+func create(ctx context.Context, api client.API, path string, limits Values) error {
+	znode := ""
+	for name := range strings.SplitSeq((Root + path)[1:], "/") {
+		znode += "/" + name
+		if err := createMissing(ctx, api, znode, nil); err != nil {
+			return err
+		}
+	}
+	if err := createMissing(ctx, api, LimitsZnode(path), []byte(limits.String())); err != nil {
+		return err
+	}
+	return createUsage(ctx, api, path)
+}
+
+// createUsage makes the server count the subtree.
+func createUsage(ctx context.Context, api client.API, path string) error {
+	return createMissing(ctx, api, usageZnode(path), []byte(Values{Count: 0, Bytes: 0}.String()))
 }
 
 // Change is like Set for an existing quota. It returns wire.NoNode for a missing one.
@@ -176,15 +201,8 @@ func checkAncestors(ctx context.Context, api client.API, path string) error {
 	return nil
 }
 
-// createMissing creates a znode and its ancestors, unless they exist.
 func createMissing(ctx context.Context, api client.API, znode string, data []byte) error {
-	if _, err := api.Exists(ctx, znode, false); !errors.Is(err, wire.NoNode) {
-		return err
-	}
 	parent, _ := wire.SplitPath(znode)
-	if err := createMissing(ctx, api, parent, nil); err != nil {
-		return err
-	}
 	if err := api.Sync(ctx, znode); err != nil { // the parent's ACL may have been changed through another server
 		return err
 	}
