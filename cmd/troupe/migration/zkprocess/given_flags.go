@@ -19,13 +19,13 @@ const maxFlagsBytes = 1 << 20
 const vmOptionsFile = "-XX:VMOptionsFile="
 
 var (
-	propertyFlag = regexp.MustCompile(`^-D[\w.@*/:+-]+(=|$)`)
+	propertyFlag = regexp.MustCompile(`^-D[\w.@*/+-]+(=|$)`)
 	otherFlag    = regexp.MustCompile(`^(-X\w|-(agentlib|agentpath|javaagent):|--[a-z][a-z-]+(=|$)|` +
 		`-(server|client|d64|showversion|noverify|esa|dsa|(enable|disable)systemassertions)$|-(ea|da|verbose|(enable|disable)assertions)(:|$))`)
 	// swallowedFlag matches a flag inside a word, as after quotation marks around several flags, or with a comma between them.
 	swallowedFlag = regexp.MustCompile(`(?s).-D(zookeeper|java\.security|jute)\.|\s-D`)
 	laterWord     = regexp.MustCompile(`\s[-@]\S`)
-	variable      = regexp.MustCompile(`^-D[^=]*=\$\{?\w+\}?$`)
+	variable      = regexp.MustCompile(`^-D[^=]*=(\$\w+$|.*\$[{(])`)
 )
 
 // flagsWithArgument take the next word.
