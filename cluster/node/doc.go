@@ -41,6 +41,8 @@
 //   - Its links to too many followers for a quorum have been slow for 3 s, in either direction, and those between the other
 //     voters are at least four times as fast. One follower that forwards large writes counts only if a second voter is slow too.
 //     A link that carries more than about 1 MB/s is busy rather than slow.
+//   - Too many followers for a quorum keep rejoining without progress in their synchronization, also after the other voters have
+//     sent each other 1 MiB in 2 s.
 //   - Writes wait for its disk, and consecutive slow fsyncs add up to 5 s. Slow means above 250 ms, and four times as long as the
 //     quorum's: a leader at 400 ms steps down if its followers take 10 ms, but stays if they take 200 ms.
 //   - Its disk is 20 MiB behind. A learner's own clients wait once its disk is 4 MiB behind.

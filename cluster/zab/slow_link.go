@@ -126,9 +126,10 @@ func (l *Leader) predictDelays() {
 	}
 }
 
-// linksStarveQuorum reports whether every quorum needs a learner whose link is slow.
+// linksStarveQuorum reports whether every quorum needs a learner whose link is slow, or does not carry its synchronization.
 func (l *Leader) linksStarveQuorum() bool {
-	return l.phase >= synchronizing && !l.hasQuorum(true, func(n *learner) bool { return n.link.Delay < slowLinkDelay })
+	isFed := func(n *learner) bool { return n.link.Delay < slowLinkDelay && !l.failsToSync(n) }
+	return l.phase >= synchronizing && !l.hasQuorum(true, isFed)
 }
 
 // forwardsSlowly reports whether a voter's writes wait on their way to the leader.
@@ -142,18 +143,23 @@ func (l *Leader) anyForwardsSlowly(servers []wire.ServerID) bool {
 	return slices.ContainsFunc(servers, func(id wire.ServerID) bool { return l.learners[id] != nil && forwardsSlowly(l.learners[id]) })
 }
 
+// WaitsForLinks reports whether writes are known to wait for this server's links.
+func (l *Leader) WaitsForLinks() bool {
+	return l.linksStarveQuorum() || l.anyForwardsSlowly(l.joinOrder)
+}
+
 // mayElect reports whether a learner could take part in an election, as far as it has told.
 func mayElect(n *learner) bool { return n.diskFault == peermsg.DiskOK }
 
 // watchLinks starts a probe if writes wait for this server's links, and the other voters could do without it.
 func (l *Leader) watchLinks(out []Effect) []Effect {
 	p := &l.prober
-	starved := l.linksStarveQuorum()
-	if !starved && !l.anyForwardsSlowly(l.joinOrder) {
+	if !l.WaitsForLinks() {
 		p.failures = 0
 		p.nextAt = 0
 		return out
 	}
+	starved := l.linksStarveQuorum()
 	if starved && p.includesSelf && !p.inProgress { // the pauses so far were for one follower, and now all writes wait
 		*p = linkProber{}
 	}
@@ -189,6 +195,9 @@ func (l *Leader) watchLinks(out []Effect) []Effect {
 // The bottleneck may be the leader's port, and the other servers' ports may be no better. So the voter must also send twice
 // what the leader sends in total, and each peer must receive twice what the leader receives in total.
 func (l *Leader) probeRate(peers int) int {
+	if l.cannotSyncQuorum() { // the estimates count frames that never arrive
+		return 0
+	}
 	var sent, received int
 	for _, n := range l.learners {
 		sent += n.link.SendRate
@@ -231,6 +240,9 @@ func (l *Leader) onLinksProbed(e LinksProbed, out []Effect) []Effect {
 	p := &l.prober
 	p.inProgress = false
 	p.result = e
+	if len(e.Reached) > 0 {
+		l.noteProbePassed()
+	}
 	p.failures++
 	// A minority may be slow, such as the leader and one more of five voters. So the second probe follows without a pause.
 	if surplus := p.failures - (len(l.config.AllVoters())-1)/2; surplus >= 0 {

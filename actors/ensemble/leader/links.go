@@ -39,7 +39,8 @@ func (l *Leader) probeLinks(c actor.Context, f zab.ProbeLinks) {
 
 func (l *Leader) onLinksProbed(c actor.Context, m *linksProbed) {
 	l.step(c, m.result)
-	if !l.ended {
+	mayHaveRecovered := len(m.result.Reached) > 0 && !l.zab.WaitsForLinks()
+	if !l.ended && !mayHaveRecovered {
 		l.o.Logger.Warn().Str("code", "quorum_links_slow").Int64("server", int64(m.result.From)).AnErr("why", m.err).
 			Msg("writes wait for the links to the other servers; the leader stays, because it has found no quorum with faster links")
 	}
