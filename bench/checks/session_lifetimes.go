@@ -23,6 +23,7 @@ type sessionLife struct {
 	closeSentAt     time.Duration // when the client sent closeSession
 	endedAt         time.Duration // when the session ended: by a close, a dropped connection or expiry
 	closed          bool          // the close was acknowledged
+	watches         bool          // the session has set a watch
 	expiryNoticedAt time.Duration // when the client learned that the session had expired
 
 	create, lastHeard, end *history.Op // the operations behind these times
@@ -50,6 +51,8 @@ func sessionLives(e *RunRecord) map[int]*sessionLife {
 		case history.Close:
 			l.end = o
 			l.closeSentAt, l.endedAt, l.closed = o.Start, o.End, o.Outcome == history.Succeeded
+		case history.Watch, history.AddWatch:
+			l.watches = true
 		case history.DropConnection:
 			l.end = o
 			l.endedAt = o.End
@@ -92,6 +95,9 @@ func checkSessionLifetimes(e *RunRecord) (found []Violation) {
 			continue
 		}
 		due := max(l.endedAt, lastAtOrBefore(changes, o.Start)) + l.timeout*3/2 + TickTime
+		if l.watches && e.isNearOutage(l.endedAt) { // the server may have missed the close, and gone on sending events
+			due += l.timeout / 2
+		}
 		switch there := o.Czxid != 0; {
 		case there && l.closed && o.Start > l.endedAt:
 			found = append(found,

@@ -45,7 +45,7 @@ type (
 	// Touch reports client activity on a session, which renews its timeout.
 	Touch struct {
 		Session wire.SessionID
-		Lease   *Lease    // the lease that the leader's acknowledgement renews; nil if the connection has none
+		Lease   *Lease    // the lease that the leader's acknowledgement renews; nil if none is to be renewed
 		At      time.Time // no later than when the touch is sent
 	}
 )

@@ -117,6 +117,16 @@ func (l *Lease) Remaining(now time.Time) time.Duration {
 	return l.end().Sub(now)
 }
 
+// HasExpired reports whether the lease has begun, and has run out.
+func (l *Lease) HasExpired(now time.Time) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.timeout != 0 && !now.Before(l.end())
+}
+
 // AllowSend reports whether the server may send the client a reply or an event, and records that it does.
 func (l *Lease) AllowSend(now time.Time) bool {
 	if l == nil {
@@ -145,5 +155,5 @@ func (l *Lease) Check(now time.Time) (disconnect bool, until time.Time) {
 	case now.Before(l.end()):
 		return false, l.end()
 	}
-	return l.answeredAt.Sub(l.renewedAt) > l.timeout/4, time.Time{}
+	return NeedsTouch(l.timeout, l.answeredAt.Sub(l.renewedAt)), time.Time{}
 }

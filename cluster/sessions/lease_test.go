@@ -129,3 +129,31 @@ func TestLeader_OnlyASyncCountsItsSender(t *testing.T) {
 		}
 	}
 }
+
+func TestForwarder_ConfirmsAContactCheckOnlyByALaterRequest(t *testing.T) {
+	f := NewForwarder(9)
+	f.AwaitRenewal(&Touch{Lease: startedLease(2 * time.Second), At: at(1)})
+	earlier := f.RenewalRequest(at(1))
+	isConfirmed := false
+	f.AwaitContact(&ContactCheck{OnConfirmed: func() { isConfirmed = true }})
+	later := f.RenewalRequest(at(1))
+	if later == nil || f.RenewalRequest(at(1)) != nil {
+		t.Fatal("a check without touches does not cause exactly one request")
+	}
+	for _, q := range []*peermsg.SyncRequest{earlier, later} {
+		f.Received(&peermsg.SyncReply{JoinAttemptID: 9, RequestID: q.RequestID}).(Renewal).Apply(at(2))
+		if want := q == later; isConfirmed != want {
+			t.Errorf("confirmed = %t, want %t", isConfirmed, want)
+		}
+	}
+}
+
+func TestLease_HasExpiredOnlyAfterItHasBegun(t *testing.T) {
+	var none *Lease
+	if none.HasExpired(at(60)) || NewLease(Unshared{}).HasExpired(at(60)) {
+		t.Error("a lease that has not begun has expired")
+	}
+	if l := startedLease(16 * time.Second); l.HasExpired(at(14.9)) || !l.HasExpired(at(15)) {
+		t.Error("the lease of a session of 16 s does not expire at 15 s")
+	}
+}

@@ -19,9 +19,20 @@ import (
 //   - Its server echoes a notice, which proves that no touch is missing. That takes one round trip. If the leader does not know
 //     which server the client uses, all members must echo.
 //   - Five thirds of the timeout have passed since its last touch: the lease, and the library's wait.
+//
+// An echo proves that only if the server also touches a session for what it sends long after the last touch: see NeedsTouch.
 
 // libraryWait returns how long a client's library waits for a reply before it gives its connection up.
 func libraryWait(timeout time.Duration) time.Duration { return timeout * 2 / 3 }
+
+// MayBelieve reports whether a library that has been sent nothing for some time may still be using its connection.
+func MayBelieve(timeout, quietFor time.Duration) bool {
+	return quietFor <= libraryWait(timeout)+TimeoutSlack(timeout)
+}
+
+// NeedsTouch reports whether output, at some time after the last touch, could make a library believe in its session for longer
+// than the leader waits. A third of the timeout would be exact. A quarter allows for clocks that differ in rate.
+func NeedsTouch(timeout, sinceTouch time.Duration) bool { return sinceTouch > timeout/4 }
 
 // coverage is the period in which a server has reported all activity of its clients. The zero value covers nothing.
 type coverage struct {

@@ -51,7 +51,7 @@ func (all *Connections) DisconnectExpired(root *actor.RootContext, now time.Time
 	}
 	all.nextLeaseCheck = now.Add(minSessionTimeout / 4) // for the leases that begin meanwhile
 	clients := all.take(func(s *client) bool {
-		expired, until := s.actor.Lease().Check(now)
+		expired, until := s.actor.CheckLease(now)
 		if !until.IsZero() && until.Before(all.nextLeaseCheck) {
 			all.nextLeaseCheck = until
 		}

@@ -88,6 +88,8 @@ type (
 	acceptBarrier chan struct{}
 	// freezeTick is the timer message by which the gateway notices that its process has been frozen.
 	freezeTick struct{}
+	// contactConfirmed says that the leader has confirmed the sessions.ContactCheck of that time.
+	contactConfirmed struct{ checkedAt time.Time }
 	// listenerFailed reports a fatal accept error. Sent by the accept goroutine.
 	listenerFailed struct{ err error }
 )
@@ -205,8 +207,9 @@ func (g *Gateway) Receive(c actor.Context) {
 			c.Send(s.pid, lost)
 		}
 	case freezeTick:
-		g.freezes.Tick(time.Now())
-		g.freezeTimer.Reset(coalesce.Next(freezeTickInterval))
+		g.onFreezeTick(c)
+	case contactConfirmed:
+		g.freezes.OnContact(m.checkedAt)
 	case *StopServing:
 		g.o.Metrics.Expiries.LeaderLost()
 		g.serve = nil
@@ -249,6 +252,15 @@ func (g *Gateway) Receive(c actor.Context) {
 		g.o.Admission.Stop()
 		g.settings.DisconnectLog.Close()
 	}
+}
+
+func (g *Gateway) onFreezeTick(c actor.Context) {
+	now := time.Now()
+	if g.freezes.Tick(now) && g.serve != nil {
+		self, root := c.Self(), c.ActorSystem().Root
+		c.Send(g.serve.RolePID, &sessions.ContactCheck{OnConfirmed: func() { root.Send(self, contactConfirmed{now}) }})
+	}
+	g.freezeTimer.Reset(coalesce.Next(freezeTickInterval))
 }
 
 // open begins to accept connections at all ports.

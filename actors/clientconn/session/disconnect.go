@@ -214,7 +214,9 @@ func (s *Session) closeSocket() {
 	if s.in != nil {
 		s.in.end()
 	}
-	if tc, ok := s.o.Conn.(*net.TCPConn); ok {
+	if s.conn.MayHaveExpired(time.Now()) && s.hasUnackedOutput() {
+		_ = s.tcpConn().SetLinger(0) // if that fails, so has the connection
+	} else if tc, ok := s.o.Conn.(*net.TCPConn); ok {
 		_ = tc.CloseWrite() // half-close, so that the client can still read the replies
 	}
 	_ = s.o.Conn.Close()

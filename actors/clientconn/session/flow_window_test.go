@@ -242,8 +242,12 @@ func TestFlow_EventsDoNotKeepAClientAliveThatDoesNotRead(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.connect()
 		f.send(setDataFrame(1))
-		f.pass(time.Second)
-		f.tell(deliverEvent())
-		expectEqual(f.T, "touches", f.touches.Load(), 0)
+		for range 4 { // the timeout is 4 s
+			f.pass(time.Second)
+			f.tell(deliverEvent())
+		}
+		expectEqual(f.T, "touches for the events that the library may have got", f.touches.Load(), 2)
+		_, isClosed := f.read()
+		expectEqual(f.T, "closed", isClosed, true)
 	})
 }

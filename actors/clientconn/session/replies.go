@@ -199,8 +199,9 @@ func (s *Session) transmit(c actor.Context, bytes int, write func() error) (ok b
 	if s.readErr != nil || s.isSocketClosed {
 		return true // discard the output: the client is gone
 	}
-	if do, allowed := s.conn.BeforeSend(time.Now(), nil); !allowed {
-		s.performActions(c, do)
+	do, allowed := s.conn.BeforeSend(time.Now(), nil)
+	s.performActions(c, do)
+	if !allowed {
 		return false
 	}
 	s.o.Metrics.Traffic.BytesOut.Add(int64(bytes))

@@ -4,7 +4,7 @@
 //
 //	session --Admit, Submit, Sync, Revalidate, DryRun, Drain, Touch--> leader or follower
 //	peer    --OwnLocalSessions--> leader or follower
-//	gateway --ConnectionsRouted--> leader or follower
+//	gateway --ConnectionsRouted, ContactCheck--> leader or follower
 package clients
 
 // Messages from the peer actor to a leader or follower.

@@ -92,6 +92,9 @@ type Conn struct {
 	lastActiveAt time.Time       // when the client last showed that it is alive
 	lastFrameAt  time.Time       // when it last sent a request or a ping; a delivery to a client that has left is activity too
 
+	beliefProlongedAt time.Time // when a library that still believed in the session was last sent anything: see belief.go
+	outputReportedAt  time.Time // when the session was last touched for that
+
 	leader         sessions.LeaderInfo
 	leaderState    leaderState
 	round          int  // counts the changes of leaderState, so that stale timers and answers are ignored

@@ -35,31 +35,46 @@ func (c *Conn) interruptionLeft(now time.Time) time.Duration {
 	return c.limits.maxInterruption() - now.Sub(c.interruptedAt)
 }
 
-// FreezeMeter measures for how long a server has been frozen, by the gaps between regular ticks.
+// FreezeMeter measures for how long a server has been frozen since it was last in touch with its leader, by the gaps between
+// regular ticks.
+//
+// For example, a server is frozen for 8 s, runs for a moment, and is frozen for 8 s again. That is one interruption of 16 s, even
+// if a reply of the leader has waited in its socket. It is one of 8 s if the leader has answered a request from that moment.
 type FreezeMeter struct {
 	Limits *Limits
 
 	tickedAt time.Time
 	thawedAt time.Time
-	frozen   time.Duration // the sum of the recent freezes
+	frozen   time.Duration // the sum of the freezes in the present interruption
 }
 
 // Tick must be called much more often than each PeerTimeout. A shorter gap costs no server its leader, and does not count.
-func (m *FreezeMeter) Tick(now time.Time) {
+//
+// It reports whether a freeze has just ended. The driver then sends its role a sessions.ContactCheck.
+func (m *FreezeMeter) Tick(now time.Time) (hasThawed bool) {
 	last := m.tickedAt
 	m.tickedAt = now
 	if last.IsZero() {
-		return
+		return false
 	}
-	if last.Sub(m.thawedAt) > m.Limits.maxInterruption() { // the server has kept its leader
+	if last.Sub(m.thawedAt) > m.Limits.maxInterruption() { // the server has kept a leader that confirms nothing, such as ZooKeeper
 		m.frozen = 0
 	}
 	// The monotonic clock stops while a machine is suspended. A step of the wall clock at worst disconnects clients that
 	// are losing their leader at that moment.
 	gap := max(now.Sub(last), now.Round(0).Sub(last.Round(0)))
-	if gap > max(m.Limits.PeerTimeout, time.Second) {
-		m.frozen += gap
-		m.thawedAt = now
+	if gap <= max(m.Limits.PeerTimeout, time.Second) {
+		return false
+	}
+	m.frozen += gap
+	m.thawedAt = now
+	return true
+}
+
+// OnContact ends the interruption, if no freeze has followed the Tick at which the confirmed check was made.
+func (m *FreezeMeter) OnContact(checkedAt time.Time) {
+	if !checkedAt.Before(m.thawedAt) {
+		m.frozen = 0
 	}
 }
 

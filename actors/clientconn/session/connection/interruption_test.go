@@ -106,3 +106,36 @@ func TestFreezeMeter_AddsUpTheRecentFreezes(t *testing.T) {
 		}
 	}
 }
+
+func TestFreezeMeter_OnlyContactAfterTheLastFreezeEndsTheSum(t *testing.T) {
+	const freeze = 2 * time.Second
+	for name, c := range map[string]struct {
+		events string // f: a freeze; t: a tick; c: the first unanswered check is confirmed
+		want   time.Duration
+	}{
+		"no confirmation":                         {events: "ftft", want: 2 * freeze},
+		"one after each freeze":                   {events: "ftcftc"},
+		"the second freeze is the present one":    {events: "ftcf", want: freeze},
+		"one has waited in the socket":            {events: "ftftc", want: 2 * freeze},
+		"it is read before the freeze is noticed": {events: "ftfc", want: freeze},
+		"the next one follows":                    {events: "ftftcc"},
+	} {
+		m, now := FreezeMeter{Limits: &Limits{SyncLimit: time.Minute, PeerTimeout: time.Second}}, time.Unix(1, 0)
+		m.Tick(now)
+		var checks []time.Time
+		for _, e := range c.events {
+			switch {
+			case e == 'f':
+				now = now.Add(freeze)
+			case e == 'c':
+				m.OnContact(checks[0])
+				checks = checks[1:]
+			case m.Tick(now):
+				checks = append(checks, now)
+			}
+		}
+		if got := m.Take(now); got != c.want {
+			t.Errorf("%s: frozen for %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -31,30 +31,33 @@ func (c *Conn) HasLeaseExpired(now time.Time) bool {
 	return c.holdsLease() && c.lease.Remaining(now) <= 0
 }
 
-func (c *Conn) holdsLease() bool {
-	return c.lease != nil && c.session != 0 && !c.isLocalSession && !c.readOnly
-}
+func (c *Conn) holdsLease() bool { return c.lease != nil && c.hasGlobalSession() }
 
-// BeforeSend must be called before the client is sent anything. If the lease has expired, it ends the connection
-// instead, and returns false.
+// BeforeSend must be called before the client is sent anything, and its effects precede the output. If the output could outlast
+// the session, it ends the connection instead, and returns false.
 func (c *Conn) BeforeSend(now time.Time, do []Effect) (_ []Effect, allowed bool) {
-	if !c.HasSession() || c.lease.AllowSend(now) {
+	switch {
+	case !c.HasSession():
 		return do, true
+	case !c.lease.AllowSend(now):
+		return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do), false
+	case !c.outputProlongsBelief(now):
+		return do, true
+	case c.isSilentWithoutLease(now):
+		return c.stop(closeWithReason(ClientSilent, "timeout", c.timeout.String()), do), false
 	}
-	return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do), false
+	return c.reportOutput(now, do), true
 }
 
 // OnConnectAnswered must be called once the client has its session. The client counts its timeout from then on, while the
 // lease began with the connect request, so a slow attachment is followed by a touch.
 func (c *Conn) OnConnectAnswered(now time.Time, do []Effect) []Effect {
-	if c.lease == nil {
-		return do
-	}
 	return c.KeepAlive(now, do)
 }
 
 // renewUnderNewLeader repeats a touch that no leader has acknowledged. The client's next ping might come too late.
 func (c *Conn) renewUnderNewLeader(do []Effect) []Effect {
+	c.outputReportedAt = time.Time{} // that touch may be lost too
 	if c.lease.Covers(c.lastActiveAt) {
 		return do
 	}
