@@ -77,7 +77,8 @@ var Invariants = []struct {
 	{MembershipSafety,
 		"in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
 	{Liveness, "after the last fault, all servers serve and converge to equal trees"},
-	{NoNeedlessElection, "a silence shorter than syncLimit ends no leadership, unless a quorum could elect another leader meanwhile"},
+	{NoNeedlessElection, "a silence shorter than syncLimit ends no leadership, unless a quorum could elect another leader meanwhile; " +
+		"nor does a network that is bad everywhere"},
 	{PromptFailover, "a quorum replaces a silent leader after peerTimeout, and the clients of a server that is cut off move after syncLimit"},
 	{NoPanicOrDecodeError, "nothing panics, and everything that a server encodes can be decoded"},
 

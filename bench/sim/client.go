@@ -36,12 +36,14 @@ const (
 	opList
 	opBuild
 	opLoad // a write of which only the size matters
+	opWatchNews
 	closingSession
 	opForbidden // an operation that clients may not send
 )
 
 func (k kind) String() string {
-	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "load", "close the session", "a forbidden opcode"}[k]
+	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "load",
+		"watch the news", "close the session", "a forbidden opcode"}[k]
 }
 
 // decodedRequest returns the request as a server decodes it. Some are marked as large, since large writes take a different path.

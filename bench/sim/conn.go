@@ -241,9 +241,7 @@ func (c *conn) fromResponder(m any) {
 				return
 			}
 			for _, r := range m.Replies {
-				if r.Xid != wire.XidWatchEvent {
-					c.noteReply()
-				}
+				c.noteOutput()
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
 			c.isInterrupted = c.isInterrupted && (!c.IsServing() || m.AnsweredWrites == 0)

@@ -18,6 +18,9 @@
 //	scenario.go                        special scenarios, most with a file of their own
 //	interruptions.go                   short faults under the default timeouts, and second failures during a resubmission
 //	silences.go, silent_links.go       silences that end; the servers' decisions about silent links, and TCP's backoff
+//	repeated_pauses.go                 pauses of all servers, and a long one behind a confirmation
+//	unheard_clients.go                 lock holders whose packets are lost, and who still get watch events
+//	large_packets.go                   paths that drop large packets
 //	resize.go                          rolling edits of the server.N lines
 //	stuck_parts.go                     a server whose parts stall separately
 //	bandwidth.go, link.go              ports and links with a bandwidth; frames, heartbeats and backlog estimates

@@ -63,3 +63,27 @@ func TestSim_ValuesRevealDoubledLateAndReorderedWrites(t *testing.T) {
 		})
 	}
 }
+
+func TestSim_NoLibraryOutlivesItsSession(t *testing.T) { runScenario(t, UnheardClients, 20) }
+
+func TestSim_OnlyThePresentOutageCounts(t *testing.T) { runScenario(t, RepeatedPauses, 12) }
+
+func TestSim_LeaderThatCannotSynchronizeIsReplacedOnlyByABetterOne(t *testing.T) {
+	if sum := runScenario(t, LargePacketsLost, 24); sum.StepDownsForLinks == 0 {
+		t.Error("no leader has stepped down")
+	}
+}
+
+// The bugs about slow links also show that the checks of LargePacketsLost work.
+func TestSim_LargePacketsRevealAKeptAndAPassedLeadership(t *testing.T) {
+	for bug, firstSeed := range map[PlantedBug]uint64{KeepSlowLeader: 0, ReplaceAnySlowLeader: 3} {
+		var err error
+		for seed := firstSeed; seed < 200 && err == nil; seed += 4 {
+			_, err = Run(Options{Seed: seed, Scenario: LargePacketsLost, PlantedBug: bug})
+		}
+		if err == nil {
+			t.Errorf("no run detects that %v", bug)
+		}
+		t.Logf("%v: %.300v", bug, err)
+	}
+}

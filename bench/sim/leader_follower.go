@@ -14,7 +14,8 @@ import (
 // position returns the state of the server's log and tree.
 func (n *node) position() zab.Position {
 	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
-	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), Config: n.servers()})
+	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), Config: n.servers(),
+		SyncAttempts: n.syncAttempts})
 	p.Load(n.diskState())
 	n.w.o.PlantedBug.alterPosition(n, &p)
 	return p

@@ -23,7 +23,9 @@ func (n *node) clock() time.Time { return time.Unix(0, int64(n.now())) }
 
 // enforceLeases disconnects the clients whose leases have expired, as a real server's stall monitor does.
 func (n *node) enforceLeases() {
-	n.freezes.Tick(n.clock())
+	if n.freezes.Tick(n.clock()) && n.w.o.PlantedBug != AddUpAllPauses {
+		n.checkContact()
+	}
 	for _, c := range n.conns {
 		if expired, _ := c.Lease().Check(n.clock()); expired {
 			n.w.result.ExpiredLeases++
@@ -31,6 +33,24 @@ func (n *node) enforceLeases() {
 		}
 	}
 	n.after(leaseCheckInterval, n.enforceLeases)
+}
+
+// checkContact asks the leader for the confirmation that ends the sum of the server's pauses, as a real server's gateway does.
+func (n *node) checkContact() {
+	if !n.serving || n.isRoleStuck(n.checkContact) {
+		return
+	}
+	checkedAt := n.clock()
+	n.clients.AwaitContact(&sessions.ContactCheck{OnConfirmed: func() {
+		if n.w.o.PlantedBug == TrustWaitingConfirmation {
+			n.freezes.Take(n.clock())
+		}
+		n.freezes.OnContact(checkedAt)
+	}})
+	if n.follower != nil {
+		n.forwardTouches()
+	}
+	n.renewLeases()
 }
 
 // renewLeases asks the leader, which may be this server, to acknowledge the touches so far.

@@ -191,7 +191,7 @@ func (n *node) probeLinks(f zab.ProbeLinks) {
 		}
 		to := s.pair.nodes[1-s.pair.side(from)]
 		to.onBandwidthProbe(false)
-		w.transfer(s.pair.routeTo(1-s.pair.side(from)), f.Bytes, func(int) bool { return !over && !s.broken }, func() {
+		w.transferLarge(s.pair, s.pair.side(to), f.Bytes, func(int) bool { return !over && !s.broken }, func() {
 			from.onBandwidthProbe(true)
 			to.onBandwidthProbe(true)
 			result.Reached = append(result.Reached, id)

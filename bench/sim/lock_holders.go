@@ -15,11 +15,16 @@ import (
 
 // These checks find the ways in which a lock gets a second holder, and sessions that no client knows.
 
-// noteReply records that a client is sent a reply. Its library then believes in the session for two thirds of the timeout, since
-// a later disconnection may not reach it. The reply counts from the arrival of the last request, which is no later.
-func (c *conn) noteReply() {
-	if l := c.node.w.history.sessions[c.session]; l != nil && c.client.conn == c && c.generation == l.latestGeneration {
-		l.believedUntil = c.requestAt + c.Timeout()*2/3
+// noteOutput records that a client is sent a reply or a watch event. Unless its library has given up, it then believes in the
+// session for two thirds of the timeout, since a later disconnection may not reach it.
+func (c *conn) noteOutput() {
+	w := c.node.w
+	l := w.history.sessions[c.session]
+	if l == nil || c.client.conn != c || c.generation != l.latestGeneration {
+		return
+	}
+	if wait := c.Timeout() * 2 / 3; w.now <= max(l.believedUntil, c.requestAt+wait) {
+		l.believedUntil = w.now + wait
 	}
 }
 

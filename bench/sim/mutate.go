@@ -23,6 +23,9 @@ func (m PlantedBug) alterPosition(n *node, p *zab.Position) {
 	if m == WipedServerVotes {
 		p.LostLog = false
 	}
+	if m == ForgetFailedSyncs {
+		p.SyncAttempts = nil
+	}
 	if m == IgnoreQuorumGroups {
 		p.Config.Groups = quorum.Groups{}
 	}
@@ -227,6 +230,8 @@ func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 		if m == ForgetResumedTimeouts && f.Session != 0 && !f.PasswordUnverified {
 			f.Password = nil
 		}
+	case *sessions.Touch:
+		m.alterOutputTouch(c, f)
 	case *responder.Sync:
 		if z, again := c.node.earlierSyncReplies[f]; again && m == ReuseStaleSyncReply {
 			c.node.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -48,4 +49,16 @@ func (n *node) expiredInSmallSteps() (over []wire.SessionID) {
 		over = append(over, n.sessions.Tick(n.lastSessionTick)...)
 	}
 	return over
+}
+
+// alterOutputTouch alters a touch that is sent because of output, which is the one that renews no lease.
+func (m PlantedBug) alterOutputTouch(c *conn, t *sessions.Touch) {
+	switch {
+	case t.Lease != nil, c.local, c.readOnly:
+	case m == SendEventsWithoutTouch:
+		t.Session = 0
+	case m == RenewLeasesForEvents:
+		t.Lease = c.Lease()
+		t.At = c.clock()
+	}
 }

@@ -11,14 +11,15 @@ import (
 
 // serverPair is the link between two servers. At any time it has one stream or none.
 type serverPair struct {
-	w              *world
-	nodes          [2]*node
-	blocked        [2]int // number of active faults that block messages to each side
-	blockedSince   [2]time.Duration
-	stream         *stream
-	lastDeliveryAt [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
-	connecting     bool
-	towards        [2]bottleneck // the direction towards each side
+	w               *world
+	nodes           [2]*node
+	blocked         [2]int // number of active faults that block messages to each side
+	blockedSince    [2]time.Duration
+	stream          *stream
+	lastDeliveryAt  [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
+	connecting      bool
+	towards         [2]bottleneck    // the direction towards each side
+	dropsLargeUntil [2]time.Duration // until when large packets to each side are lost
 }
 
 // stream is a TCP connection between two servers. Messages arrive in order until it breaks. The two sides may see it
@@ -34,8 +35,9 @@ type stream struct {
 	transmitters  [2]transmitter           // towards each side
 	ends          [2]streamEnd
 	hasHeartbeats bool
-	isDead        bool // its present connection will never deliver again
-	connections   int  // how often it has continued on a new connection
+	isDead        bool    // its present connection will never deliver again
+	isStalled     [2]bool // a large packet to each side is being retransmitted in vain, also on a new connection
+	connections   int     // how often it has continued on a new connection
 }
 
 // side returns a server's index in the pair.
@@ -66,6 +68,9 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 
 // propagate carries a message that has been transmitted, unless a fault blocks it.
 func (s *stream) propagate(side int, m peermsg.PeerMessage) {
+	if s.pair.w.now < s.pair.dropsLargeUntil[side] && len(s.pair.w.peerPacker.PackMessage(nil, m)) > largePacketBytes {
+		s.isStalled[side] = true
+	}
 	if s.isHeld(side) || len(s.heldMessages[side]) > 0 {
 		s.heldMessages[side] = append(s.heldMessages[side], m)
 		return

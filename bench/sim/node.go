@@ -60,6 +60,7 @@ type node struct {
 	lastElectionID       uint64              // id of the latest election that the server has started
 	servingPosition      peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch
+	syncAttempts         zab.SyncAttempts
 	diverged             bool       // the disk has committed records that the other servers have lost: see planStaleDisk
 	highestAccepted      wire.Epoch // for the checker: the highest epoch that any disk of this server has durably accepted
 	highestCurrent       wire.Epoch // likewise, the highest durable current epoch
@@ -245,6 +246,7 @@ func (n *node) startProcess() {
 		n.apply(&e.record)
 	}
 	n.tail = nil
+	n.syncAttempts = nil
 	if rest := d.log.entries[d.log.indexAfter(upTo):]; len(rest) > 0 {
 		b := &zab.Batch{}
 		for _, e := range rest {

@@ -216,12 +216,16 @@ func (n *node) endRole(o zab.RoleEnded) {
 		if o.Cause == peermsg.LeaveOther {
 			n.w.fail(NoPanicOrDecodeError, "%v gives no cause for the end of its leadership: %s", n, o.Reason)
 		}
+		if o.Cause == peermsg.LeaveSlowLinks {
+			n.w.result.StepDownsForLinks++
+		}
 		rest = n.leader.RetainedState()
 		n.keepDeadlines()
 	} else {
 		rest = n.follower.RetainedState()
 	}
 	n.tail = rest.UnappliedBatches
+	n.syncAttempts = rest.SyncAttempts
 	if rest.AppliedZxid != n.tree.AppliedZxid() && n.w.o.PlantedBug == 0 {
 		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v, but the tree %v", n, rest.AppliedZxid, n.tree.AppliedZxid())
 	}

@@ -114,6 +114,11 @@ const (
 	LetCountersWrap
 	ExpireWithoutEcho
 	ForgetCreatedSessions
+	SendEventsWithoutTouch
+	RenewLeasesForEvents
+	ForgetFailedSyncs
+	AddUpAllPauses
+	TrustWaitingConfirmation
 	NumPlantedBugs // the number of mutations
 )
 
@@ -157,6 +162,7 @@ var bugDescriptions = [NumPlantedBugs]string{
 	RenewLeasesWhenTouching:  "a server renews a lease when it sends the touch, and waits for no acknowledgement",
 	RenewLeasesWithoutQuorum: "a leader renews the leases of its own clients without asking a quorum",
 	KeepSlowLeader:           "a leader whose links cannot feed a quorum stays the leader",
+	ForgetFailedSyncs:        "a leader that is elected again forgets whom it has failed to synchronize",
 	ElectSlowVoters:          "an election ignores which voters were measured to be slow",
 	ReplaceAnySlowLeader:     "a leader with slow links steps down, although the other links are as slow",
 
@@ -218,14 +224,18 @@ var bugDescriptions = [NumPlantedBugs]string{
 	ResumeEndedSessions:       "a client can resume a session that has ended",
 	ForgetResumedTimeouts:     "the longer timeout of a resumed session is not logged",
 	ServeMovedSession:         "a server keeps serving a connection whose session has moved to another connection",
+	SendEventsWithoutTouch:    "the leader does not learn that a watch event has prolonged a library's belief in its session",
+	RenewLeasesForEvents:      "watch events keep the session of a dead client alive",
 	ForgetLocalSessions:       "a server without a leader forgets the local sessions of its clients",
 
 	// Bugs in the resubmission of writes.
-	ResubmitAppliedWrites:   "a connection resubmits the writes that the new leader has committed",
-	ResubmitInReverse:       "a connection resubmits its writes in reverse order",
-	IgnoreSessionClaims:     "a server resubmits the writes of a session that has moved under an earlier leader",
-	IgnoreAbandonedSessions: "a server resubmits the writes of a local session whose client has gone on with a new session",
-	DisconnectWriters:       "a leader change disconnects the clients that have a write in flight",
+	ResubmitAppliedWrites:    "a connection resubmits the writes that the new leader has committed",
+	ResubmitInReverse:        "a connection resubmits its writes in reverse order",
+	IgnoreSessionClaims:      "a server resubmits the writes of a session that has moved under an earlier leader",
+	IgnoreAbandonedSessions:  "a server resubmits the writes of a local session whose client has gone on with a new session",
+	AddUpAllPauses:           "a server adds up its pauses, although it has been in touch with its leader between them",
+	TrustWaitingConfirmation: "a confirmation that has waited in the socket ends the sum of a server's pauses",
+	DisconnectWriters:        "a leader change disconnects the clients that have a write in flight",
 
 	// Bugs in replies to clients.
 	SyncWithoutQuorumCheck: "a leader answers a sync without confirming its leadership with a quorum",

@@ -66,6 +66,9 @@ const (
 	Silences                            // some or all servers exchange no packets for a while
 	ExhaustedCounters                   // sequence counters reach their end
 	HalvesEditApart                     // both halves of a partitioned ensemble of four edit their files
+	UnheardClients                      // the packets of lock holders are lost, while watch events still reach some of them
+	LargePacketsLost                    // the leader's network, or every server's, drops large packets
+	RepeatedPauses                      // all servers pause again and again, and then lose their leader
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -166,6 +169,10 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		w.params.thinkTime = 100 * time.Millisecond
 	case SlowLinks, EqualLinks:
 		w.configureSlowLinks(slowLinksTime)
+	case UnheardClients, LargePacketsLost:
+		w.configureSlowLinks(slowLinksTime)
+	case RepeatedPauses:
+		w.configureSlowLinks(repeatedPausesTime)
 	case SlowVoters:
 		w.configureSlowVoters(voters, observers)
 	case OperatorMistakes:
@@ -248,6 +255,12 @@ func (s Scenario) planAccident(w *world) {
 		w.planEqualLinks()
 	case SlowVoters:
 		w.planSlowVoters()
+	case UnheardClients:
+		w.planUnheardClients()
+	case LargePacketsLost:
+		w.planLargePacketLoss()
+	case RepeatedPauses:
+		w.planRepeatedPauses()
 	case DiskCorruption:
 		w.planDamage()
 	case DamageWhileRunning:

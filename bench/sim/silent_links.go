@@ -182,7 +182,7 @@ func (s *stream) replaceConnection() {
 func (s *stream) delivers() bool { return !s.broken && !s.isHeld(0) && !s.isHeld(1) }
 
 func (s *stream) isHeld(side int) bool {
-	return s.isDead || s.pair.blocked[side] > 0 || s.ends[side].backoffs > 0
+	return s.isDead || s.isStalled[side] || s.pair.blocked[side] > 0 || s.ends[side].backoffs > 0
 }
 
 // closeAt breaks a stream at one side.
@@ -218,6 +218,9 @@ func (s *stream) resume(side int, blockedFor time.Duration) {
 }
 
 func (s *stream) releaseHeld(side int) {
+	if s.isStalled[side] {
+		return
+	}
 	held := s.heldMessages[side]
 	s.heldMessages[side] = nil
 	for _, m := range held {

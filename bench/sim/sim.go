@@ -65,6 +65,7 @@ type Result struct {
 	CutOffs                               int           // times that a server has kept its role without a quorum
 	SilencesOutlasted, Failovers          int           // silences that were checked to cause no election, and to cause one in time
 	RefusedSequentialCreates              int
+	StepDownsForLinks                     int // leaders that have stepped down because the other voters have better links
 	DeadConnections                       int // forgotten connections that links have replaced
 	Resubmissions                         ResubmissionCounts
 }

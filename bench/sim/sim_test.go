@@ -101,6 +101,7 @@ func (r *Result) add(o Result) {
 	r.CutOffs += o.CutOffs
 	r.SilencesOutlasted += o.SilencesOutlasted
 	r.Failovers += o.Failovers
+	r.StepDownsForLinks += o.StepDownsForLinks
 	r.DeadConnections += o.DeadConnections
 	r.Faults += o.Faults
 	r.ExpiredLeases += o.ExpiredLeases

@@ -3,6 +3,9 @@ package sim
 // onWatchEvent handles a watch event. Each watch fires once.
 func (c *client) onWatchEvent(path string) {
 	c.tracef("is told that %s has changed", path)
+	if path == newsPath { // the only persistent watch
+		return
+	}
 	for r := range c.watched {
 		if r.path == path {
 			c.w.result.WatchEvents++

@@ -59,19 +59,19 @@ func TestMain(m *testing.M) {
 
 // faults are below syncLimit, which is 10 s. Only some run without TROUPE_MATRIX.
 var faults = []struct {
-	name              string
-	runsAlways        bool
-	needsReconnecting bool // ZooKeeper waits for TCP, and may reach syncLimit
-	killsLeader       bool
-	keepsLeader       bool // no quorum could elect another
-	inject            func(s *site, leader int)
+	name        string
+	runsAlways  bool
+	needsTroupe bool // ZooKeeper may reach syncLimit
+	losesLeader bool // its own clients may notice
+	keepsLeader bool // no quorum could elect another
+	inject      func(s *site, leader int)
 }{
 	{name: "the leader's machine pauses for 3 s", runsAlways: true, inject: func(s *site, leader int) { s.pause(leader, 3*time.Second) }},
 	{name: "no packets between the servers for 3 s", runsAlways: true, keepsLeader: true,
 		inject: func(s *site, _ int) { s.silenceServers(3 * time.Second) }},
-	{name: "a firewall forgets the servers' connections", runsAlways: true, needsReconnecting: true, keepsLeader: true,
+	{name: "a firewall forgets the servers' connections", runsAlways: true, needsTroupe: true, keepsLeader: true,
 		inject: (*site).forgetConnections},
-	{name: "no packets between the servers for 8.5 s", needsReconnecting: true, keepsLeader: true,
+	{name: "no packets between the servers for 8.5 s", needsTroupe: true, keepsLeader: true,
 		inject: func(s *site, _ int) { s.silenceServers(8500 * time.Millisecond) }},
 	{name: "no packets between the servers for 2 s, and no new connections", keepsLeader: true, inject: (*site).silenceBehindFirewall},
 	{name: "no packets between the servers for 2 s, and DNS denies their names", keepsLeader: true, inject: (*site).silenceWithoutNames},
@@ -81,7 +81,9 @@ var faults = []struct {
 	{name: "silences recur after a holder has died", keepsLeader: true, inject: (*site).recurUntilLockIsFree},
 	{name: "the leader's machine pauses for 1.5 s", inject: func(s *site, leader int) { s.pause(leader, 1500*time.Millisecond) }},
 	{name: "no packets at all for 5 s", keepsLeader: true, inject: func(s *site, _ int) { s.dropPackets(clientHost, 5*time.Second) }},
-	{name: "the leader is killed", killsLeader: true, inject: (*site).kill},
+	{name: "the leader is killed", losesLeader: true, inject: (*site).kill},
+	{name: "all servers pause nine times, and the leader is killed", needsTroupe: true, losesLeader: true, inject: (*site).killAfterPauses},
+	{name: "the leader's large packets are lost", needsTroupe: true, losesLeader: true, inject: (*site).dropLeadersLargePackets},
 }
 
 func TestCurator_KeepsItsLeadership(t *testing.T) {
@@ -130,7 +132,7 @@ func (r run) injectFaults(t *testing.T) {
 	s.clients = clients
 	before := clients.settle(t)
 	for _, fault := range faults {
-		if !fault.runsAlways && !r.AllFaults || fault.needsReconnecting && r.Kind == servers.Apache {
+		if !fault.runsAlways && !r.AllFaults || fault.needsTroupe && r.Kind == servers.Apache {
 			continue
 		}
 		leader := s.awaitLeader()
@@ -143,7 +145,7 @@ func (r run) injectFaults(t *testing.T) {
 		disturbed := 0
 		for i, c := range after {
 			// ZooKeeper disconnects the clients of all servers for an election.
-			mayNotice := fault.killsLeader && (before[i].host == lan.IP(leader+1) || r.Kind == servers.Apache)
+			mayNotice := fault.losesLeader && (before[i].host == lan.IP(leader+1) || r.Kind == servers.Apache)
 			if len(c.wrong) > 0 || len(c.noticed) > 0 && !mayNotice {
 				t.Errorf("%s, on %s: client %d on %s has seen %q", fault.name, lan.IP(leader+1), i, before[i].host, append(c.wrong, c.noticed...))
 			}
