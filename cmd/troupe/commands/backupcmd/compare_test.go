@@ -27,6 +27,9 @@ func TestCompare_TakesNoPartOfADirectoryForTheWhole(t *testing.T) {
 	createNumbered(t, s, "/later", 1)
 	cmdtest.Expect(t, 1, `"/later0": znode: missing, and there`, "compare", to, s.Addr)
 
+	t.Log("a server does not import the backup's snapshot either")
+	cmdtest.Expect(t, 1, "is a backup of Troupe", "check", cmdtest.WriteConfig(t, "dataDir="+to, cmdtest.ClientPort(t), "trustCopiedData=true"))
+
 	t.Log("a snapshot of Apache ZooKeeper without its log")
 	snapshotOnly := t.TempDir()
 	require.NoError(t, os.CopyFS(filepath.Join(snapshotOnly, "version-2"), os.DirFS(filepath.Join(to, "version-2"))))
