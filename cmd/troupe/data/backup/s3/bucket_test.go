@@ -274,6 +274,28 @@ func TestDownload_ResumesWhereverItBreaksOff(t *testing.T) {
 	}
 }
 
+// A cache may answer an open range with a part of it.
+func TestDownload_GoesOnAfterAShorterRange(t *testing.T) {
+	content := []byte("0123456789")
+	var requests atomic.Int32
+	got, err := readAll(t, openAt(t, func(w http.ResponseWriter, r *http.Request) {
+		wanted := r.Header.Get("Range")
+		switch requests.Add(1) {
+		case 1:
+			if wanted != "" { // S3 refuses any range of an empty object
+				t.Errorf("the first request asks for %s, want no range", wanted)
+			}
+			w = &cutWriter{ResponseWriter: w, left: 4}
+		case 2:
+			r.Header.Set("Range", wanted+"6")
+		}
+		serveObject(w, r, content)
+	}))
+	if err != nil || !bytes.Equal(got, content) {
+		t.Errorf("got %q, %v; want %q", got, err, content)
+	}
+}
+
 func TestDownload_FailsRatherThanReturnOtherContent(t *testing.T) {
 	content := []byte("0123456789")
 	for name, c := range map[string]struct {
