@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
+	"troupe/actors/data/tree/responder"
 	"troupe/cluster/sessions"
 )
 
@@ -76,6 +77,8 @@ type (
 	// authDelayElapsed is the timer message that ends the delay of the reply to a failed authentication
 	// (connection.DelayAuthReply).
 	authDelayElapsed struct{}
+	// resumeRefused is the timer message that closes a connection whose session has an ephemeral outside its grants.
+	resumeRefused struct{ verdict *responder.EphemeralsChecked }
 	// wordFormatted has the answer to a four-letter word, from the goroutine that has formatted it.
 	wordFormatted struct{ answer []byte }
 	// pingOverdue is the timer message on which a stuck ping is answered.

@@ -9,9 +9,6 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
-// resumeRefused is the timer message that closes a connection whose session has an ephemeral outside its grants.
-type resumeRefused struct{ verdict *responder.EphemeralsChecked }
-
 // onEphemeralsChecked treats a refusal like a failed authentication. It is delayed, because libraries reconnect at once, and
 // a series of refusals lets the session expire: see refused_logins.go.
 func (s *Session) onEphemeralsChecked(c actor.Context, m *responder.EphemeralsChecked, do []connection.Effect) []connection.Effect {
