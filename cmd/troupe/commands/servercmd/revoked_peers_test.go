@@ -69,7 +69,7 @@ type rotating struct {
 	bystanders []*client.Conn // one for each server; they never reconnect
 }
 
-// startRotating runs the previous release on the servers with the given indexes.
+// startRotating performs the first step. It runs the previous release on the servers with the given indexes.
 func startRotating(t *testing.T, rotation quorumRotation, previous ...int) *rotating {
 	r := &rotating{quorumRotation: rotation, t: t}
 	shared := t.TempDir()
@@ -87,10 +87,11 @@ func startRotating(t *testing.T, rotation quorumRotation, previous ...int) *rota
 		cmdtest.Restart(t, s)
 	}
 	r.awaitHealthy()
-	r.load = cmdtest.StartLoad(t, clients.Options{Servers: strings.Split(r.Addrs(), ","), Writers: 3, MaxInFlight: 4, PaddingBytes: 2000})
 	for _, s := range r.Servers {
 		r.bystanders = append(r.bystanders, cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr)))
 	}
+	r.step(1, 0, 1, 2) // before the load, with which the derivation of keys from secrets would compete
+	r.load = cmdtest.StartLoad(t, clients.Options{Servers: strings.Split(r.Addrs(), ","), Writers: 3, MaxInFlight: 4, PaddingBytes: 2000})
 	return r
 }
 
@@ -155,7 +156,7 @@ func TestQuorumRotation_TakesDownOnlyTheLinksOfAServerThatWasLeftOut(t *testing.
 			t.Parallel()
 			r := startRotating(t, rotation(t))
 			epoch, linksDown := r.epoch(0), len(r.logged("link_down"))
-			for step := 1; step <= 3; step++ {
+			for step := 2; step <= 3; step++ {
 				if printed := r.step(step, 1, 2, 0); strings.Contains(printed, "closed") {
 					t.Errorf("step %d prints %q, want nothing closed", step, printed)
 				}
@@ -168,7 +169,6 @@ func TestQuorumRotation_TakesDownOnlyTheLinksOfAServerThatWasLeftOut(t *testing.
 		t.Run(name+"/without server 2", func(t *testing.T) { // which has dialed one of its links, and accepted the other
 			t.Parallel()
 			r := startRotating(t, rotation(t))
-			r.step(1, 0, 1, 2)
 			r.step(2, 0, 2)
 			for _, i := range []int{0, 2} {
 				if printed := r.step(3, i); !strings.Contains(printed, `closed 1 connection of "server 2"`) || strings.Count(printed, "closed") != 1 {
@@ -208,7 +208,7 @@ func TestQuorumRotation_KeepsTheLeaderBesideThePreviousRelease(t *testing.T) {
 			cmdtest.Expect(t, 0, "", "ensemble", "transfer-leadership", "--to", fmt.Sprint(c.leader+1), cmdtest.ConfigOf(r.Servers[2]))
 			r.awaitHealthy()
 			epoch, linksDown := r.epoch(0), len(r.logged("link_down"))
-			for step := 1; step <= 3; step++ {
+			for step := 2; step <= 3; step++ {
 				r.step(step, 0, 1, 2)
 			}
 			wait.NoError(t, func() error {
