@@ -64,6 +64,12 @@ ssh root@zk2 'cd /etc/troupe; stat -c "%n %U:%G %a" *' | xargs`),
 		"ca.pem root:troupe 644 copied.sha256 root:root 600 grants root:troupe 640 jaas.conf root:troupe 640 secret root:troupe 640 "+
 			"secret.accept root:troupe 640 server.pem root:troupe 640 zoo.cfg root:troupe 644\n")
 
+	// The next deployment starts a backup whose settings were only copied.
+	wantInOrder(t, s.run(admin, begin+`echo '# changed' >> zk1.backup.env
+troupe deploy --copy-only zk1
+troupe deploy
+ssh root@zk1 test ! -e /etc/troupe/backup.pending`), "zk1: a backup is stored")
+
 	// A setting that a server refuses changes nothing, and one that needs a restart waits for a server that is down.
 	wantInOrder(t, s.run(admin, begin+`cp zoo.cfg /tmp/zoo.cfg
 echo tickTime=soon >> zoo.cfg
@@ -101,6 +107,7 @@ ssh -O exit zk3 || true
 echo 'Host zk3
 	ProxyCommand false' >> ~/.ssh/config
 refused 'zk3 was not reached' troupe deploy
+ssh root@zk2 test ! -e /var/lib/troupe/myid
 refused 'empty tree' troupe deploy --start zk1 zk2
 troupe deploy --copy-only zk1 zk2
 for host in zk1 zk2; do fails ssh root@$host systemctl is-active troupe; done

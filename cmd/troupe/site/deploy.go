@@ -137,7 +137,7 @@ func (d *Deployment) plan() error {
 		if v.want, err = s.filesOf(v.Host); err != nil {
 			return err
 		}
-		r := copyRequest{want: v.want, server: v.serverState, knownIDs: knownIDs, phase: d.phase,
+		r := copyRequest{want: v.want, server: v.serverState, knownIDs: knownIDs, phase: d.phase, start: d.options.Start,
 			copyOnly: d.options.CopyOnly, overwrite: d.options.Overwrite, grantsConfirmed: s.records.GrantsConfirmed || d.options.EnablesGrants}
 		if id, hasLine := s.config.ids[v.Host]; hasLine {
 			r.id = strconv.FormatInt(int64(id), 10)
@@ -257,7 +257,7 @@ func (d *Deployment) apply(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", v.Host, err)
 		}
 	}
-	return nil
+	return d.startBackups(ctx)
 }
 
 func (d *Deployment) issueMissingCertificates() error {
@@ -301,6 +301,8 @@ func (d *Deployment) printPlan(v *server) {
 	switch {
 	case !v.isRunning && (d.isFirst() || d.options.Start):
 		outcome = "would be started"
+	case len(v.Changes) == 0 && v.needsBackupStart() && !d.options.CopyOnly:
+		outcome = "would start its backup"
 	case len(v.Changes) == 0:
 	case v.isRunning && !d.options.CopyOnly:
 		outcome = "would reload these files, and restart if a setting needs that"

@@ -13,10 +13,12 @@ var emptyGrants = "# PATH ACCESS IDENTITY, as in: /billing rw sasl:billing\n" + 
 
 func saslID(user string) wire.ID { return wire.ID{Scheme: "sasl", ID: user} }
 
-// isGrantOf reports whether a grant is for a user's password, or for the certificate in its bundle.
-func isGrantOf(g grants.Grant, user string) bool {
-	return g.Identity == saslID(user) || g.Identity == wire.ID{Scheme: "x509", ID: "CN=" + user}
+// isIdentityOf reports whether an identity is that of a user's password, or of the certificate in its bundle.
+func isIdentityOf(id wire.ID, user string) bool {
+	return id == saslID(user) || id == wire.ID{Scheme: "x509", ID: "CN=" + user}
 }
+
+func isGrantOf(g grants.Grant, user string) bool { return isIdentityOf(g.Identity, user) }
 
 // grants returns the text of the grants file, and its grants. A site without that file has none.
 func (s *Site) grants() (text string, all []grants.Grant, err error) {

@@ -43,9 +43,6 @@ func (d *Deployment) install(ctx context.Context, v *server) error {
 	if reloads {
 		calls += call("reload")
 	}
-	if slices.Contains(v.plan.changed, backupFile) && reloads && !d.isFirst() {
-		calls += call("start_backup", d.waitSeconds()) // in the same script, so that a killed command cannot leave it out
-	}
 	r, err := d.site.run(ctx, v.Host, calls)
 	if err != nil {
 		return err
@@ -128,4 +125,26 @@ func (d *Deployment) start(ctx context.Context, v *server) error {
 	}
 	v.State = "started"
 	return d.printf("%s: started", v.Host)
+}
+
+// needsBackupStart reports whether a running server has a backup.env that this run, or an earlier one, has only copied.
+func (v *server) needsBackupStart() bool {
+	_, hasBackup := v.want[backupFile]
+	return hasBackup && v.isRunning && (v.isBackupPending || slices.Contains(v.plan.changed, backupFile))
+}
+
+// startBackups comes last, so that a backup that fails keeps no server from revoking a password.
+func (d *Deployment) startBackups(ctx context.Context) error {
+	for _, v := range d.reachable() {
+		if !v.needsBackupStart() {
+			continue
+		}
+		if _, err := d.site.run(ctx, v.Host, call("start_backup", d.waitSeconds())); err != nil {
+			return fmt.Errorf("%s: %w\n  Correct the cause, or delete %s", v.Host, err, d.site.path(v.Host+"."+backupFile))
+		}
+		if err := d.printf("%s: a backup is stored", v.Host); err != nil {
+			return err
+		}
+	}
+	return nil
 }

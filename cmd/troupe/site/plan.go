@@ -18,6 +18,7 @@ type copyRequest struct {
 	phase    phase
 
 	copyOnly        bool
+	start           bool
 	overwrite       bool
 	grantsConfirmed bool
 }
@@ -86,6 +87,8 @@ func planCopy(r copyRequest) (copyPlan, error) {
 				"and see 'troupe help recovery'", newSiteFile)
 		}
 		p.writesID = true
+	case r.phase == phaseDeployed && !r.copyOnly && !r.start:
+		// The missing id is all that keeps servers that have lost their disks from bootstrapping when systemd starts them.
 	default:
 		// A server whose directory is about to move must not find an id, and so start, in the empty new one.
 		p.writesID = isUnused || r.server.hasData && !r.server.isRunning

@@ -6,6 +6,8 @@ umask 077
 export LC_ALL=C
 config=/etc/troupe/zoo.cfg
 managed='ca.pem jaas.conf grants secret secret.accept server.pem backup.env zoo.cfg copied.sha256'
+# This file exists from the copy of a backup.env until the service has stored a backup with it.
+backup_pending=/etc/troupe/backup.pending
 
 fail() {
 	echo "$1" >&2
@@ -40,6 +42,7 @@ inspect() {
 	if is_running && is_serving; then echo troupe:serving; fi
 	if [ -e "$1/troupe" ] || [ -e "$1/version-2" ]; then echo troupe:data; fi
 	if [ -e "$1/myid" ]; then echo "troupe:myid $(tr -cd 0-9 <"$1/myid")"; fi
+	if [ -e "$backup_pending" ]; then echo troupe:backup_pending; fi
 	echo "troupe:fingerprint $(fingerprint)"
 }
 
@@ -63,6 +66,7 @@ stage() {
 # install_staged puts the record last, so that it never claims more than the server has.
 install_staged() {
 	installed=
+	[ ! -e incoming/new/backup.env ] || : >"$backup_pending"
 	for file in $managed; do
 		[ -e "incoming/new/$file" ] || continue
 		[ ! -e "$file" ] || cp -Pp "$file" incoming/old/
@@ -95,6 +99,7 @@ reload() {
 
 # write_id DATA_DIR ID
 write_id() {
+	is_running || systemctl stop troupe # systemd keeps restarting a server that lacks its id, and the next attempt would succeed
 	install -d -o troupe -g troupe -m 750 "$1"
 	echo "$2" >"$1/myid.new"
 	chown troupe:troupe "$1/myid.new"
@@ -150,4 +155,5 @@ start_backup() {
 	if ! await "$1" has_backup_result || ! backup_log | grep -q '"code":"backup_published"'; then
 		fail "the service has stored no backup: $(journalctl --quiet --output cat --unit troupe-backup --lines 3)"
 	fi
+	rm -f "$backup_pending"
 }

@@ -26,6 +26,8 @@ type serverState struct {
 	hasData     bool
 	isRunning   bool
 	isServing   bool // as a member of a quorum
+	// isBackupPending says that no backup has been stored with the backup.env that was copied last.
+	isBackupPending bool
 }
 
 // copyRecord identifies a copy. Its id is random, and is also in the copies.log of the directory that has made the copy.
@@ -83,6 +85,8 @@ func (s *Site) inspect(ctx context.Context, host string) (serverState, error) {
 		hasData:     r.has("data"),
 		isRunning:   r.has("running"),
 		isServing:   r.has("serving"),
+
+		isBackupPending: r.has("backup_pending"),
 	}
 	for _, line := range r["file"] {
 		name, encoded, _ := strings.Cut(line, " ")

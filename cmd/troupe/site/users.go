@@ -100,19 +100,12 @@ func (d *Deployment) AddUser(ctx context.Context, t Team) error {
 
 func (d *Deployment) createSubtrees(ctx context.Context, super superSession, t Team) error {
 	config := d.site.config
+	_, granted, err := d.site.grants()
+	if err != nil {
+		return err
+	}
 	for _, g := range t.grants() {
-		entry := wire.ACL{Perms: wire.PermAll, ID: g.Identity}
-		if g.Access == grants.ReadOnly {
-			entry.Perms = wire.PermRead
-		}
-		acl := []wire.ACL{entry}
-		if config.hasGrants() {
-			acl = wire.OpenACL
-		}
-		isNew, err := super.createRoot(ctx, g.Path, acl)
-		if err == nil && !config.hasGrants() {
-			err = super.addToACL(ctx, g.Path, entry)
-		}
+		isNew, err := super.prepareSubtree(ctx, g, granted, config.hasGrants())
 		if err == nil {
 			err = d.printf("%s", describeSubtree(g, isNew, config.hasGrants()))
 		}
@@ -140,7 +133,7 @@ func describeSubtree(g grants.Grant, isNew, hasGrants bool) string {
 	case isNew && hasGrants:
 		return "Created " + path
 	case hasGrants:
-		return path + " exists, and keeps its ACL"
+		return path + " exists, and the ACLs that its users have set still apply"
 	case isNew:
 		return "Created " + path + " with an ACL. Without grants, the team must set an ACL on every znode below it"
 	}
@@ -182,7 +175,7 @@ func (d *Deployment) RemoveUser(ctx context.Context, user string, deleteZnodes b
 	}
 	others := slices.DeleteFunc(granted, func(g grants.Grant) bool { return isGrantOf(g, user) })
 	err = d.asSuperUser(ctx, func(ctx context.Context, super superSession) error {
-		return d.releaseSubtrees(ctx, super, subtrees, others, deleteZnodes)
+		return d.releaseSubtrees(ctx, super, user, subtrees, others, deleteZnodes)
 	})
 	if err != nil {
 		return err
@@ -207,14 +200,25 @@ func (s *Site) noteRemoval(user string, subtrees []string) error {
 	return s.saveRecords()
 }
 
-func (d *Deployment) releaseSubtrees(ctx context.Context, super superSession, subtrees []string, others []grants.Grant, deleteZnodes bool) error {
+func (d *Deployment) releaseSubtrees(ctx context.Context, super superSession, user string, subtrees []string, others []grants.Grant,
+	deleteZnodes bool,
+) error {
 	if len(subtrees) == 0 {
 		return d.printf("The file %s gave the user no subtree to write, so no znode and no quota was deleted.", grantsFile)
 	}
 	for _, path := range subtrees {
+		var writers []wire.ID
+		if !d.site.config.hasGrants() { // the grants file then lacks the users that were added by hand
+			var err error
+			if writers, err = super.otherWriters(ctx, path, user); err != nil {
+				return err
+			}
+		}
 		outcome := "keeps its znodes, and has no quota"
 		if sharer, isShared := sharerOf(path, others); isShared {
 			outcome = fmt.Sprintf("keeps its znodes and its quota, because of the grant '%s'", sharer)
+		} else if len(writers) > 0 {
+			outcome = fmt.Sprintf("keeps its znodes and its quota, because its ACL lets %s:%s write", writers[0].Scheme, writers[0].ID)
 		} else if err := quota.Delete(ctx, super.API, path); err != nil {
 			return err
 		} else if deleteZnodes {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/cmd/troupe/cmdutil/quota"
 	"troupe/cmd/troupe/cmdutil/remote"
@@ -67,19 +68,99 @@ func closeRoot(ctx context.Context, s superSession) error {
 	return nil
 }
 
-// createRoot creates the root of a team's subtree, and its missing ancestors. It reports whether the root is new.
-func (s superSession) createRoot(ctx context.Context, path string, acl []wire.ACL) (isNew bool, err error) {
+// entryOf returns the ACL entry that allows what a grant allows.
+func entryOf(g grants.Grant) wire.ACL {
+	if g.Access == grants.ReadOnly {
+		return wire.ACL{Perms: wire.PermRead, ID: g.Identity}
+	}
+	return wire.ACL{Perms: wire.PermAll, ID: g.Identity}
+}
+
+// withOwners adds to the ACL of a new znode the teams in whose subtrees it lies, so that it locks none of them out.
+func withOwners(acl []wire.ACL, path string, granted []grants.Grant) []wire.ACL {
+	for _, g := range granted {
+		isOwner := g.Access == grants.ReadWrite && g.Identity.Scheme == "sasl" && g.Path != "/" && isWithin(path, g.Path)
+		if isOwner && !slices.Contains(acl, entryOf(g)) {
+			acl = append(acl, entryOf(g))
+		}
+	}
+	return acl
+}
+
+// ancestorsOf returns a znode's ancestors, beginning with "/".
+func ancestorsOf(path string) []string {
 	if path == "/" {
-		return false, nil
+		return nil
 	}
 	parent, _ := wire.SplitPath(path)
-	if _, err := s.createRoot(ctx, parent, s.closedACL()); err != nil {
-		return false, err
+	return append(ancestorsOf(parent), parent)
+}
+
+// prepareSubtree creates the root of a grant, and its missing ancestors. It reports whether the root is new.
+func (s superSession) prepareSubtree(ctx context.Context, g grants.Grant, granted []grants.Grant, isEnforced bool) (isNew bool, err error) {
+	for _, path := range ancestorsOf(g.Path) {
+		if _, err := s.createIfMissing(ctx, path, withOwners(s.closedACL(), path, granted)); err != nil {
+			return false, err
+		}
+	}
+	if isEnforced {
+		isNew, err = s.createIfMissing(ctx, g.Path, wire.OpenACL)
+	} else if isNew, err = s.createIfMissing(ctx, g.Path, withOwners([]wire.ACL{entryOf(g)}, g.Path, granted)); err == nil {
+		err = s.addToACL(ctx, g.Path, entryOf(g))
+	}
+	if err != nil || g.Access == grants.ReadOnly {
+		return isNew, err
+	}
+	return isNew, s.admitToClosedZnodes(ctx, g, granted)
+}
+
+func (s superSession) createIfMissing(ctx context.Context, path string, acl []wire.ACL) (isNew bool, err error) {
+	if path == "/" {
+		return false, nil
 	}
 	if _, err = s.Create(ctx, path, nil, acl, wire.ModePersistent); errors.Is(err, wire.NodeExists) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// admitToClosedZnodes lets a team write to the znodes of its subtree that were closed before it came. For example,
+// 'user add reports --read /shop/rates' has closed /shop, which 'user add shop --grant /shop' then gives away.
+func (s superSession) admitToClosedZnodes(ctx context.Context, g grants.Grant, granted []grants.Grant) error {
+	paths := []string{g.Path}
+	for _, other := range granted {
+		for _, path := range ancestorsOf(other.Path) {
+			if isWithin(path, g.Path) && !slices.Contains(paths, path) {
+				paths = append(paths, path)
+			}
+		}
+	}
+	closed := s.closedACL()
+	for _, path := range paths {
+		acl, _, err := s.GetACL(ctx, path)
+		isClosed := len(acl) >= len(closed) && slices.Equal(acl[:len(closed)], closed)
+		if isClosed && !isWithin(path, "/zookeeper") {
+			err = s.addToACL(ctx, path, entryOf(g))
+		}
+		if err != nil && !errors.Is(err, wire.NoNode) {
+			return err
+		}
+	}
+	return nil
+}
+
+// otherWriters returns whom a znode's ACL allows a change, besides a user and the super user.
+func (s superSession) otherWriters(ctx context.Context, path, user string) (others []wire.ID, err error) {
+	acl, _, err := s.GetACL(ctx, path)
+	if errors.Is(err, wire.NoNode) {
+		return nil, nil
+	}
+	for _, entry := range acl {
+		if entry.Perms&^wire.PermRead != 0 && !isIdentityOf(entry.ID, user) && !isIdentityOf(entry.ID, s.user) {
+			others = append(others, entry.ID)
+		}
+	}
+	return others, err
 }
 
 // addToACL gives an identity permissions on a znode, and takes none away.
