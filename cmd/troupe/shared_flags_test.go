@@ -87,7 +87,8 @@ func TestConfigVariable_SuppliesDefaultZooCfgToEveryCommand(t *testing.T) {
 func TestSharedFlags_EveryCommandWithAResultHasJSON(t *testing.T) {
 	runUntilStopped := []string{"server", "ensemble", "test-server", "lock", "register", "mirror"}
 	eachCommand(newRoot(), func(name string, cmd *cobra.Command) {
-		if cmd.Flag("json") == nil && !slices.Contains(runUntilStopped, name) {
+		onlyPrintsHelp := name == "user"
+		if cmd.Flag("json") == nil && !slices.Contains(runUntilStopped, name) && !onlyPrintsHelp {
 			t.Errorf("%s has no flag --json", name)
 		}
 	})
