@@ -51,6 +51,15 @@ func (s *Server) ReadSnapshot(within time.Duration) (snapshot.Reader, error) {
 	return snapshot.NewOverlay(base, checkpoint.Encode(schema.NewPacker(), changes)), nil
 }
 
+// LastCheckpoint returns the checkpoint that is on disk, without writing one. The caller must close it.
+func (s *Server) LastCheckpoint() (*snapshot.Export, error) {
+	stored := s.current().snapshot.Load()
+	if stored == nil {
+		return nil, ErrNotServing
+	}
+	return stored.Export()
+}
+
 // Save requests a checkpoint of everything that this server has applied, and does not wait for it.
 func (s *Server) Save() { s.request(&tree.SaveCheckpoint{}, time.Minute) }
 

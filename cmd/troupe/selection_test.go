@@ -25,7 +25,7 @@ const (
 	anyAddress              // it goes on to another address of a list, but not to another member of a zoo.cfg
 	anyListed               // it goes on only to another address of --server
 	thisServer              // it fails
-	itsFiles                // it reads the server's files all the same
+	itsFiles                // it reads the server's files all the same, or else goes on to another address
 )
 
 // serverCommand is a harmless use of a command, whose output proves that it has reached the ensemble.

@@ -78,16 +78,26 @@ func (s *commandService) copyLog(q *commandRequest, log *wal.CommittedLog, entri
 	return err
 }
 
-// withoutPassword clears the password in a record that creates a session, so that a backup does not give access to the session.
+// withoutPassword clears the password in a record that creates or abandons a session, so that a copy of the WAL does not give
+// access to the session.
 func withoutPassword(e schema.Entry) schema.Entry {
-	if r, err := schema.UnpackRecord(e.Data); err == nil && r.Op == wire.OpCreateSession {
-		clear(r.Body[min(len(r.Body), passwordOffset):]) // r.Body aliases the entry's data
+	r, err := schema.UnpackRecord(e.Data) // r.Body aliases the entry's data
+	if err != nil {
+		return e
+	}
+	if r.Op == wire.OpCreateSession {
+		clear(r.Body[min(len(r.Body), passwordOffset):])
+	} else if presented := r.Body[min(len(r.Body), presentedPasswordOffset):]; r.AbandonsSession(presented) {
+		clear(presented)
 	}
 	return e
 }
 
 // passwordOffset is the offset of the password in a createSession record.
 const passwordOffset = 4 + 4
+
+// presentedPasswordOffset is the offset of the password in a record that abandons a session.
+var presentedPasswordOffset = len(schema.NewAbandonedSession(0, nil).Body)
 
 func zxid(text string) (wire.Zxid, bool) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 63)

@@ -29,3 +29,12 @@ func TestWALStream_RedactsOnlySessionPasswords(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutPassword_ClearsThatOfAnAbandonedSession(t *testing.T) {
+	password := []byte("sixteen-byte-key")
+	record := schema.NewAbandonedSession(7, password)
+	record.ClusterVersion = schema.ClusterVersionFirst
+	if e := withoutPassword(schema.Entry{Data: schema.NewPacker().PackRecord(nil, &record)}); bytes.Contains(e.Data, password) {
+		t.Errorf("the record still has the password: %q", e.Data)
+	}
+}

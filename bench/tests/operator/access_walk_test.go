@@ -51,7 +51,7 @@ var commandEffects = map[effect]string{
 	readsZnodes: `export_subtree znode`,
 	controls: `acknowledge connection_stat_reset end_session force_leave handover hold leave observer_connection_stat_reset
 		reconfig reload resume set_log_level set_trace_mask shed_connections stat_reset transfer_leadership`,
-	bypassesACLs: `backup_barrier restore snapshot trace trace_lines transactions`,
+	bypassesACLs: `backup_barrier restore retained_log snapshot trace trace_lines transactions`,
 }
 
 var bothParents = []string{"?path=" + openParent, "?path=" + hiddenParent}

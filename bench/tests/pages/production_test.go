@@ -136,10 +136,24 @@ troupe events
 troupe actors --once
 troupe export --path /billing
 troupe locks /billing
+troupe cli create /billing/mistake precious sasl:super:cdrwa
+troupe cli delete /billing/mistake
+undo=$(troupe log /billing/mistake | tail -1)
+apply=$(env -u TROUPE_CONTEXT $undo | tail -1)
+env -u TROUPE_CONTEXT $apply
+troupe backup --to /tmp/remote-backup
+troupe compare /tmp/remote-backup zk2:2281 --path /billing
+troupe cli delete /billing/mistake
+troupe trace --for 1s
+troupe log-level --set info
+troupe debug --cpu-profile 0 --to /tmp/debug.tar.gz
+troupe reload --server zk2:2281
+troupe ensemble acknowledge
 troupe deploy --start zk1
 troupe ensemble health --wait 2m
 troupe events`)
-	wantInOrder(s.t, out, "changing zk1:2281", "/billing/db", "zk1: started", "healthy: 3 of 3", "an operator moved the leadership")
+	wantInOrder(s.t, out, "changing zk1:2281", "/billing/db", "Applied: 1 created", "has all data", "Equal: ", "reloaded",
+		"zk1: started", "healthy: 3 of 3", "an operator moved the leadership")
 }
 
 // checkOutsider tries every port of a server without credentials, and with those of a team.
@@ -157,7 +171,7 @@ fails curl -sf http://zk2:7000/commands/snapshot
 team="--cert users/billing/client.pem -u $(cut -d: -f2- users/billing/billing.auth)"
 for caller in '' '--cert users/billing/client.pem' "$team"; do
 	curl -sf --cacert ca.pem $caller https://zk2:8080/livez https://zk2:8080/readyz >/dev/null
-	for path in health metrics commands commands/ruok commands/monitor commands/dump commands/snapshot 'commands/znode?path=/billing' \
+	for path in health metrics commands commands/ruok commands/monitor commands/dump commands/snapshot commands/retained_log 'commands/znode?path=/billing' \
 		commands/stat_reset members/1/health debug/log console/overview console/course; do
 		status=$(curl -s -o /dev/null -w '%{http_code}' --cacert ca.pem $caller "https://zk2:8080/$path")
 		case $status in 401 | 403 | 405) ;; *) echo "$path gives $status to '$caller'"; exit 1; esac

@@ -14,7 +14,8 @@ export class Refused extends Error {
    * @param {string} [path] the znode that an ACL hides
    */
   constructor(status, reason = '', path = '') {
-    const word = [`why ${reason}`, `why status ${status}`].find((w) => say(w) !== w) ?? 'why away';
+    const lacksLogin = status === 401 && reason === 'login'; // as opposed to one that has ended
+    const word = [`why ${lacksLogin ? 'status 401' : reason}`, `why status ${status}`].find((w) => say(w) !== w) ?? 'why away';
     super(/^-\d+$/.test(reason) && word !== `why ${reason}` ? say('refused', reason) : say(word));
     this.status = status;
     this.reason = reason;

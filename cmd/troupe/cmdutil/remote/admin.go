@@ -94,6 +94,9 @@ func (a *AdminClient) Member(id wire.ServerID) *AdminClient {
 	return &member
 }
 
+// Endpoint returns the way to the client's server, which shares the client's connections.
+func (a *AdminClient) Endpoint() Endpoint { return a.endpoint }
+
 // Close closes idle connections.
 func (a *AdminClient) Close() { a.endpoint.Close() }
 

@@ -5,9 +5,11 @@ import (
 	"io"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
+	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/cmdutil/output"
 	"troupe/wire/client"
 	"troupe/wire/credentials"
@@ -24,6 +26,19 @@ func (f *Flags) HasContextFlag() bool { return f.contextFlag != "" }
 
 // Context returns the context that a Select method has chosen, or nil.
 func (f *Flags) Context() *credentials.Context { return f.context }
+
+// ContextFromVariable returns a --context for a suggested command if $TROUPE_CONTEXT has chosen the servers, so that the command
+// means the same in another shell. It returns "" if that flag would hide a variable that is in effect.
+func (f *Flags) ContextFromVariable() string {
+	isCredential := func(variable string) bool {
+		name, value, _ := strings.Cut(variable, "=")
+		return value != "" && (name == AuthEnvVar || strings.HasPrefix(name, "TROUPE_TLS"))
+	}
+	if f.context == nil || f.HasContextFlag() || slices.ContainsFunc(os.Environ(), isCredential) {
+		return ""
+	}
+	return " --context " + shellword.Quote(f.context.Path)
+}
 
 func (f *Flags) loadContext() (*credentials.Context, error) {
 	if f.contextSwitch != nil && f.contextSwitch.Changed && f.contextFlag == "" { // as from an unset shell variable

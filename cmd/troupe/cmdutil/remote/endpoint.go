@@ -33,13 +33,16 @@ func TCPEndpoint(address, commandsPath string, settings *tls.Config) Endpoint {
 	return e
 }
 
+// SocketRoot is the Root of every local socket.
+const SocketRoot = "http://localhost"
+
 // SocketEndpoint returns the local socket of a configuration's server. It fails if no server answers there.
 func SocketEndpoint(ctx context.Context, cfg *config.Config) (Endpoint, error) {
 	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
 	if err != nil {
 		return Endpoint{}, err
 	}
-	return Endpoint{Root: "http://localhost", CommandsPath: cfg.Admin.CommandURL, Transport: transport, Verified: true}, nil
+	return Endpoint{Root: SocketRoot, CommandsPath: cfg.Admin.CommandURL, Transport: transport, Verified: true}, nil
 }
 
 // TunnelEndpoint returns the admin API at the end of the connections that dial opens. The address is for messages.

@@ -50,6 +50,10 @@ func selectDefault(ctx context.Context, need Need, id *remote.Identity) (selecti
 		if s := found.forAdminAPI(ctx, id); s.local != nil {
 			return s, nil
 		}
+		found = found.withLocalEnsemble(ctx)
+		if found.Config == nil && found.Servers != "" && os.Getenv(remote.ConfigVariable) == "" {
+			return selection{addresses: found.Servers, isElsewhere: true}, nil
+		}
 	}
 	return found.withLocalEnsemble(ctx).forZooCfg()
 }
@@ -145,7 +149,7 @@ func (c candidates) forZooCfg() (selection, error) {
 		return selection{configPath: path,
 			warning: fmt.Sprintf("using %s from $%s, which lists none of the servers in $%s", path, remote.ConfigVariable, remote.ServerVariable)}, nil
 	}
-	return selection{}, output.Usagef("$%s is %q, but this command needs that server's zoo.cfg: run it on a server, and give the zoo.cfg",
+	return selection{}, output.Usagef("$%s is %q, but this command needs that server's zoo.cfg: run it on a server, and give the zoo.cfg, or use --context",
 		remote.ServerVariable, c.Servers)
 }
 

@@ -40,8 +40,8 @@ const (
 	OneServer                 // the admin API of the selected server, and never of another
 	Session                   // a session with any server that speaks the client protocol
 	SessionAndLog             // like Session, with a zoo.cfg where possible
-	ZooCfg                    // the path of a zoo.cfg
-	DataDirs                  // the directories of a server on this machine
+	ZooCfg                    // the path of a zoo.cfg, or else a context
+	DataDirs                  // the directories of a server on this machine, or else an address
 )
 
 // Target is the server that a command talks to, and through which it finds the other members.
@@ -78,7 +78,7 @@ func (t *Target) Bind(cmd *cobra.Command, need Need) {
 	t.need = need
 	t.File.Bind(cmd)
 	switch need {
-	case Ensemble, OneServer:
+	case Ensemble, OneServer, DataDirs:
 		cmd.Flags().StringVarP(&t.server, "server", "s", "", "client addresses of servers, as in host1:2181,host2:2181")
 		cmd.Flags().StringVar(&t.adminURL, "admin", "", "the address of a server's admin server, as in https://host1:8080")
 	case Session, SessionAndLog:
@@ -86,9 +86,7 @@ func (t *Target) Bind(cmd *cobra.Command, need Need) {
 		cmd.Flags().StringVarP(&t.server, "server", "s", "",
 			"client addresses, as in host1:2181,host2:2181; default: those of the zoo.cfg, $TROUPE_SERVER, or this machine's server")
 	}
-	if need != DataDirs {
-		t.Connection.Bind(cmd)
-	}
+	t.Connection.Bind(cmd)
 }
 
 // Open checks the flags, reads the files that they name, and selects the default server if they name none.
@@ -99,7 +97,7 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 	if err := t.selectContext(hasConfig); err != nil {
 		return err
 	}
-	if t.need == Ensemble || t.need == OneServer {
+	if t.need == Ensemble || t.need == OneServer || t.need == DataDirs && t.IsSelectedByAddress() {
 		if err := t.loadAdminConfig(hasConfig); err != nil {
 			return err
 		}
@@ -108,7 +106,7 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 		return err
 	}
 	t.ID = new(remote.Identity)
-	if t.need != DataDirs {
+	if t.need != DataDirs || t.IsSelectedByAddress() { // files need no credentials
 		if t.ID, err = t.Connection.Resolve(t.errs); err != nil {
 			return err
 		}
@@ -117,7 +115,9 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 	case t.adminURL != "":
 		_, err = t.ID.AdminClientAt(t.adminURL)
 	case t.server == "" && !hasConfig:
-		err = t.useDefault(ctx)
+		if err = t.useDefault(ctx); err == nil && t.need == DataDirs && t.IsSelectedByAddress() {
+			t.ID, err = t.Connection.Resolve(t.errs)
+		}
 	case t.need == Session && t.server != "" && hasConfig:
 		output.Notef(t.errs, "--server selects the servers, so those of %s are not used", t.File.Path)
 	}
@@ -150,9 +150,6 @@ func (t *Target) selectContext(hasConfig bool) (err error) {
 	}
 	if !hasConfig {
 		t.File.Path = "" // $TROUPE_CONFIG may be another ensemble's
-	}
-	if t.need == ZooCfg || t.need == DataDirs {
-		return output.Usagef("this command needs a server's zoo.cfg, and not a context")
 	}
 	return nil
 }

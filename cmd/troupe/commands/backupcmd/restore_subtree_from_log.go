@@ -21,15 +21,16 @@ func isServerLog(from string) bool {
 	return from == "" || !sharedflags.IsBackup(from) && (backup.HasServerFiles(from) || backup.HasServerFiles(filepath.Join(from, "troupe")))
 }
 
-// runFromLog restores the subtree from the log in a data directory, by default that of the zoo.cfg.
+// runFromLog restores the subtree from the log in a data directory, by default that of the zoo.cfg. Without either, it
+// downloads the log from the servers.
 func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backup.RecoveryTarget) error {
+	if dataDir == "" && cmd.Flags().Changed("server") && r.target.File.IsDefault {
+		r.target.File.Path = "" // $TROUPE_CONFIG may be another ensemble's
+	}
 	if err := r.target.Open(cmd); err != nil {
 		return err
 	}
-	switch {
-	case dataDir == "" && r.target.File.Path == "" && r.target.Servers != nil:
-		return output.Usagef("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")
-	case at.Zxid == 0 && at.Time.IsZero():
+	if at.Zxid == 0 && at.Time.IsZero() {
 		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
 	}
 	divergedAt, err := r.parseDivergedAt(cmd, dataDir)
@@ -39,6 +40,10 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 	r.plan.UnchangedSince = divergedAt // every write that the ensemble has after the fork is a later one
 	return r.restore(cmd, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
 		q := history.UndoQuery{SubtreeSelection: selection, DivergedAt: divergedAt, IncludeUnverified: r.unverified}
+		if dataDir == "" && r.target.Config == nil {
+			q.LiveZxid = conn.LastZxid()
+			return history.ExtractFromServers(cmd.Context(), r.target.EachAdmin(cmd.Context()), q)
+		}
 		if cfg := r.target.Config; cfg != nil && (dataDir == "" || target.IsSameFile(dataDir, cfg.DataDir)) {
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)

@@ -75,8 +75,9 @@ func (r *subtreeRestore) checkEnsemble(cmd *cobra.Command, saved *subtree.SavedP
 
 // clusterID returns the cluster id of the ensemble that the command writes to, or "" if that is unknown.
 func (r *subtreeRestore) clusterID(cmd *cobra.Command) string {
-	if r.target.Config == nil || r.target.Servers != nil { // --server may name another ensemble than the zoo.cfg
+	o := r.adminOptions()
+	if o.Listed == nil && (r.target.Config == nil || r.target.Servers != nil) { // --server may name another ensemble than the zoo.cfg
 		return ""
 	}
-	return backup.RunningClusterID(cmd.Context(), r.target.Config, r.adminOptions())
+	return backup.RunningClusterID(cmd.Context(), r.target.Config, o)
 }

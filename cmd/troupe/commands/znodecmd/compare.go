@@ -19,7 +19,7 @@ data directory or zoo.cfg. The servers may be Apache ZooKeeper or Troupe. A
 directory troupe.before-... with a server's earlier data works too, and so does
 a backup, whose last state is compared. Missing znodes and differing values are
 listed before stats that differ. On a server's machine, root needs no TLS or SASL
-flags for that server.
+flags for that server. A context applies to the tree whose addresses are its own.
 
 The exit status is 0 only if the trees are equal. /zookeeper and
 /zookeeper/config are left out, since they differ from server to server. The
@@ -48,7 +48,7 @@ func newCompare() *cobra.Command {
 			if o.Path, err = sharedflags.ZnodePath("path", o.Path); err != nil {
 				return err
 			}
-			if o.Identity, err = login.Resolve(cmd.ErrOrStderr()); err != nil {
+			if o.IdentityFor, err = login.Identities(cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			o.Log = output.ProblemLog(cmd.ErrOrStderr())

@@ -17,11 +17,14 @@ import (
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/data/backup"
 	"troupe/cmd/troupe/data/history"
+	"troupe/wire/credentials"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
 what result. The command reads the transaction log in the data directory of a
-running or stopped server, or in a backup. It changes nothing.
+running or stopped server, or in a backup. With --context, --server or --admin, it
+downloads the log and the last checkpoint from a running server's admin API,
+preferably the leader's. It changes nothing.
 
 A server keeps the latest 128 MB of its transaction log. After a snapshot
 transfer, the log starts at that point: read another server's log for earlier
@@ -41,6 +44,7 @@ server has a dataLogDir, pass the matching directory there with a second --data.
 After lost writes, 'troupe ensemble health' prints the command that lists them.`
 
 const historyExample = `  troupe log /locks/a zoo.cfg
+  troupe log /locks/a --context super.context
   troupe log /locks --below --data /var/lib/zookeeper --json
   troupe log / --below --data /backups/zk --since '2026-03-01 14:00' --until '2026-03-01 15:00'
   troupe log /app/config --values --data s3://backups/troupe`
@@ -67,30 +71,26 @@ func newLog() *cobra.Command {
 				if err := t.Open(cmd); err != nil {
 					return err
 				}
+			} else if _, chroot := target.ServerVariable(); chroot != "" {
+				output.Notef(cmd.ErrOrStderr(), "the chroot %s of $%s does not apply with --data: give the full path", chroot, remote.ServerVariable)
+			}
+			query.Path = t.Path(query.Path)
+			isRemote := len(dirs) == 0 && t.IsSelectedByAddress()
+			if len(dirs) == 0 && !isRemote {
 				cfg, err := t.Dirs()
 				if err != nil {
 					return err
 				}
 				dirs = []string{cfg.DataDir, cfg.DataLogDir}
 				query.SnapCount = cfg.SnapCount
-			} else if _, chroot := target.ServerVariable(); chroot != "" {
-				output.Notef(cmd.ErrOrStderr(), "the chroot %s of $%s does not apply with --data: give the full path", chroot, remote.ServerVariable)
 			}
-			query.Path = t.Path(query.Path)
-			h, err := readHistory(cmd, &flags, dirs, query)
+			h, err := readHistory(cmd, &t, &flags, dirs, query)
 			if err != nil {
 				return err
 			}
 			t.NotePath("the history", h.Path)
 			if h.UndoHint != nil {
-				from := "BACKUP"
-				zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
-				if sharedflags.IsBackup(dirs[0]) || zxid >= h.ReplayableFrom && (dirs[0] == dirs[len(dirs)-1] || !cmd.Flags().Changed("data")) {
-					from = shellword.Quote(dirs[0])
-				}
-				server := undoServer(cmd.Context(), &t, dirs[0], cmd.Flags().Changed("data"))
-				h.UndoHint.Command = fmt.Sprintf("troupe restore%s --from %s%s --path %s --zxid %s", server, from,
-					output.RepeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
+				h.UndoHint.Command = undoCommand(cmd, &t, dirs, h)
 			}
 			if asJSON {
 				return output.PrintJSON(cmd.OutOrStdout(), h)
@@ -114,6 +114,11 @@ func newLog() *cobra.Command {
 		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
 		if len(dirs) > 0 && (len(args) > 1 || t.File.Path != "") {
 			return output.Usagef("give either --data or a zoo.cfg, not both")
+		}
+		if len(dirs) > 0 {
+			if err := output.RefuseFlags(cmd, "cannot be combined with --data, which needs no server", "server", "admin"); err != nil {
+				return err
+			}
 		}
 		if len(dirs) > 2 {
 			return output.Usagef("--data can be given at most twice: once for a dataDir and once for its dataLogDir")
@@ -152,6 +157,32 @@ func parseZxidRange(q *history.Query, from, to string) (err error) {
 	return nil
 }
 
+// undoCommand returns the command that plans the undo of a history's deletion. There are no dirs if a running server has sent the log.
+func undoCommand(cmd *cobra.Command, t *target.Target, dirs []string, h *history.History) string {
+	zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
+	isInLog, hasDataFlag := zxid >= h.ReplayableFrom, cmd.Flags().Changed("data")
+	server, from := "", " --from BACKUP"
+	if len(dirs) == 0 {
+		var err error
+		if server, err = t.SessionFlags(cmd.Context()); err != nil {
+			output.Warnf(cmd.ErrOrStderr(), "the undo command lacks %v", err)
+			server = " --server HOSTS"
+		}
+		if isInLog {
+			from = ""
+		}
+	} else {
+		if sharedflags.IsBackup(dirs[0]) || isInLog && (dirs[0] == dirs[len(dirs)-1] || !hasDataFlag) {
+			from = " --from " + shellword.Quote(dirs[0])
+		}
+		if !hasDataFlag || !t.Connection.HasContextFlag() {
+			server = undoServer(cmd.Context(), t, dirs[0], hasDataFlag)
+		}
+	}
+	repeated := output.RepeatFlags(cmd, "config", "server", "admin", "data", "since", "until", "below", "values", "json")
+	return fmt.Sprintf("troupe restore%s%s%s --path %s --zxid %s", server, from, repeated, shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
+}
+
 // undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must
 // not inherit a chroot.
 func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFlag bool) string {
@@ -161,14 +192,17 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFl
 	if addresses, _ := target.ServerVariable(); addresses != nil {
 		return " --server " + shellword.Quote(strings.Join(addresses, ","))
 	}
-	if _, err := os.Stat("zoo.cfg"); err == nil && hasDataFlag { // no server has been selected
+	if _, err := os.Stat("zoo.cfg"); err == nil && hasDataFlag && os.Getenv(credentials.ContextVariable) == "" { // no server has been selected
 		return " zoo.cfg"
 	}
 	return ""
 }
 
-func readHistory(cmd *cobra.Command, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
+func readHistory(cmd *cobra.Command, t *target.Target, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
 	defer tuneGC(cmd.Context(), false)()
+	if len(dirs) == 0 {
+		return history.ReadServers(cmd.Context(), t.EachAdmin(cmd.Context()), q)
+	}
 	if !sharedflags.IsBackup(dirs[0]) {
 		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
 	}

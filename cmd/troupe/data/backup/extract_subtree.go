@@ -57,7 +57,7 @@ type subtreeExtraction struct {
 	damage        error                          // why the replay stopped between the recovery target and the end of the backup
 }
 
-// ExtractSubtree reads a subtree from a backup. If cfg is not nil, ExtractSubtree continues with the WAL of cfg's running ensemble,
+// ExtractSubtree reads a subtree from a backup. With cfg or o.Listed, it continues with the WAL of that running ensemble,
 // so the recovery target may lie after the end of the backup.
 func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *config.Config, o Options) (*ExtractedSubtree, error) {
 	defer s.Progress.Stop()
@@ -78,8 +78,8 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 	if err := x.replay(s, m, min(moment.zxid, m.Zxid)); err != nil {
 		return nil, err
 	}
-	unread := errors.New("cannot fetch transactions newer than the backup from the running servers: pass a zoo.cfg, which has the admin server's address")
-	if cfg != nil && x.damage == nil { // the servers' log applies only to the tree at the end of the backup
+	unread := errors.New("cannot fetch transactions newer than the backup from the running servers: pass a zoo.cfg or --context")
+	if o.canReachServers(cfg) && x.damage == nil { // the servers' log applies only to the tree at the end of the backup
 		s.Progress.Start("Reading the servers' log", 0, "")
 		var tail []logPoint
 		unread = fetchLogTail(ctx, s, m, cfg, o, func(r *schema.Record) error {

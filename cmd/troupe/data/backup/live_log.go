@@ -29,7 +29,7 @@ func fetchLogTail(ctx context.Context, dir storage, m *Manifest, cfg *config.Con
 		}
 		return err
 	})
-	if IsAuthError(err) && o.Auth != "" {
+	if IsAuthError(err) && o.Auth != "" && cfg != nil {
 		o.Auth = "" // retry without the user's credentials, as the server's own OS user
 		return fetchLogTail(ctx, dir, m, cfg, o, do)
 	}

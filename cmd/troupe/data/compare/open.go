@@ -29,10 +29,11 @@ import (
 
 // Options are the options of Trees.
 type Options struct {
-	Path     string           // the root of the subtree to compare
-	Limit    int              // the most differences to return; 0 for all
-	Identity *remote.Identity // for running servers
-	Log      zerolog.Logger
+	Path  string // the root of the subtree to compare
+	Limit int    // the most differences to return; 0 for all
+	Log   zerolog.Logger
+	// IdentityFor returns the credentials for running servers at a connect string, which is "" for the server of a zoo.cfg.
+	IdentityFor func(servers string) (*remote.Identity, error)
 	// OpenBackup opens a backup's location, with the user's timeline and S3 options.
 	OpenBackup func(location string) (*backup.Store, error)
 }
@@ -43,7 +44,11 @@ func open(ctx context.Context, name string, o Options) (source, error) {
 	case backup.IsURL(name), err == nil && info.IsDir() && isBackup(name):
 		return readBackup(name, o)
 	case err != nil && !strings.Contains(name, "/"):
-		options, auth := o.Identity.ClientOptions()
+		id, err := o.IdentityFor(name)
+		if err != nil {
+			return nil, err
+		}
+		options, auth := id.ClientOptions()
 		if options.Servers, _, err = client.ParseServers(name); err != nil {
 			return nil, err
 		}
@@ -87,7 +92,9 @@ func dialConfigured(ctx context.Context, path string, o Options) (source, error)
 		return nil, err
 	}
 	t := target.Of(cfg)
-	t.ID = o.Identity
+	if t.ID, err = o.IdentityFor(""); err != nil {
+		return nil, err
+	}
 	options, auth, err := t.SessionOptions(ctx)
 	if err != nil {
 		return nil, err

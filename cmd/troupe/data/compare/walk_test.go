@@ -72,7 +72,7 @@ func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 	if _, err := conn.Create(t.Context(), "/3/secret", nil, []wire.ACL{{Perms: wire.PermAdmin, ID: wire.OpenACL[0].ID}}, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Path: "/", Identity: new(remote.Identity)}
+	o := Options{Path: "/", IdentityFor: func(string) (*remote.Identity, error) { return new(remote.Identity), nil }}
 	if _, err := Trees(t.Context(), [2]string{addr, addr}, o); err == nil || !strings.Contains(err.Error(), "/3/secret: NoAuth; authenticate") {
 		t.Errorf("with an unreadable znode: %v, want NoAuth with the advice to authenticate", err)
 	}

@@ -40,11 +40,17 @@ type RecoveredSubtree struct {
 // ExtractSubtree reads a subtree, as it was at a recovery target, from a server's data directories.
 func ExtractSubtree(dataDir, dataLogDir string, q UndoQuery) (result *RecoveredSubtree, err error) {
 	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) (err error) {
-		if err = log.loadTree(q.Path); err == nil {
-			result, err = log.extract(q)
-		}
+		result, err = log.extractSubtree(q)
 		return err
 	})
+	return result, err
+}
+
+func (l *serverLog) extractSubtree(q UndoQuery) (*RecoveredSubtree, error) {
+	if err := l.loadTree(q.Path); err != nil {
+		return nil, err
+	}
+	result, err := l.extract(q)
 	if err == nil && len(result.Nodes) == 0 && len(result.Unproven) == 0 && result.History.Fork == nil {
 		return nil, fmt.Errorf("%w: the server's log has no %s at zxid %v. Run 'troupe log' to see when the znode was deleted, then choose an earlier "+
 			"restore point with --zxid or --time", wire.NoNode, subtree.QuotePath(q.Path), result.Zxid)

@@ -105,6 +105,6 @@ func (l *serverLog) loadTree(root string) error {
 		return err
 	}
 	err := l.loadCheckpoint(func(path string, z *schema.Znode) bool { return !needed.includes(path, z) || loader.AddNode(path, z) }, loader.AddSession)
-	l.tree = loader.Tree(l.start, l.state.ClusterVersion())
+	l.tree = loader.Tree(l.start, 0) // a replay uses only the cluster version in each record
 	return err
 }

@@ -54,35 +54,40 @@ func (b *backupReplay) Apply(r *schema.Record) {
 
 // ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
 func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
-	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) error {
-		d := newDetails(q, log.start)
-		if err := log.scan(func(r *schema.Record) error { d.addRecord(r); return nil }); err != nil {
-			return err
-		}
-		s := newScan(q)
-		s.tree, s.committed = newCompactTree(d, log.start), log.committed
-		if log.trimmed != 0 {
-			err := log.loadCheckpoint(func(path string, z *schema.Znode) bool { s.tree.load(path, z); return true },
-				func(id wire.SessionID, _ schema.Session) { s.tree.sessions[id] = struct{}{} })
-			if err != nil {
-				return err
-			}
-		}
-		h = s.history
-		h.ReachesFirstTxn, h.ReplayableFrom = log.trimmed == 0, log.start
-		window := newUndoWindow(q.SnapCount)
-		if !log.isSetAside { // no checkpoint will change those files
-			h.undoWindow = window
-		}
-		return log.scan(func(r *schema.Record) error {
-			if r.Zxid > h.ReplayableFrom {
-				window.add(r)
-			}
-			s.record(r)
-			return nil
-		})
+	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) (err error) {
+		h, err = log.readHistory(q)
+		return err
 	})
 	return h, err
+}
+
+func (l *serverLog) readHistory(q Query) (*History, error) {
+	d := newDetails(q, l.start)
+	if err := l.scan(func(r *schema.Record) error { d.addRecord(r); return nil }); err != nil {
+		return nil, err
+	}
+	s := newScan(q)
+	s.tree, s.committed = newCompactTree(d, l.start), l.committed
+	if l.trimmed != 0 {
+		err := l.loadCheckpoint(func(path string, z *schema.Znode) bool { s.tree.load(path, z); return true },
+			func(id wire.SessionID, _ schema.Session) { s.tree.sessions[id] = struct{}{} })
+		if err != nil {
+			return nil, err
+		}
+	}
+	h := s.history
+	h.ReachesFirstTxn, h.ReplayableFrom = l.trimmed == 0, l.start
+	window := newUndoWindow(q.SnapCount)
+	if !l.isSetAside { // no checkpoint will change those files
+		h.undoWindow = window
+	}
+	return h, l.scan(func(r *schema.Record) error {
+		if r.Zxid > h.ReplayableFrom {
+			window.add(r)
+		}
+		s.record(r)
+		return nil
+	})
 }
 
 // logScan collects the matching changes while it replays a log.

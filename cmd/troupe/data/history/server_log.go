@@ -12,9 +12,7 @@ import (
 	"troupe/cmd/troupe/data/backup"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
-	"troupe/persistence/snapshot"
 	"troupe/persistence/unlocked"
-	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -25,7 +23,9 @@ const maxReadAttempts = 8
 // serverLog is the WAL of a server, with its last checkpoint.
 type serverLog struct {
 	scanFrom func(first wire.Zxid, each func(*schema.Record) error) error
-	state    *snapshot.Snapshot
+	// scanCheckpoint is like snapshot.Snapshot.Load.
+	scanCheckpoint func(node func(path string, value []byte) error, session func(id int64, value []byte) error) error
+	snapCount      int // 0 unless a running server has told it
 	// start is the zxid after which the log can be replayed: 0 if the log is complete, and otherwise the checkpoint's.
 	start, trimmed, committed wire.Zxid
 	isSetAside                bool        // no server uses the files any more
@@ -89,7 +89,7 @@ func openServerLog(dataDir, dataLogDir string, o persistence.Options, use func(*
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	l := &serverLog{state: state, trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
+	l := &serverLog{scanCheckpoint: state.Load, trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
 	if log.ClusterID() == "" {
 		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
@@ -100,28 +100,28 @@ func openServerLog(dataDir, dataLogDir string, o persistence.Options, use func(*
 	if l.trimmed != 0 {
 		l.start = checkpoint
 	}
-	l.scanFrom = func(first wire.Zxid, each func(*schema.Record) error) error { return scanLog(log, first, each) }
+	l.scanFrom = func(first wire.Zxid, each func(*schema.Record) error) error {
+		return log.Scan(first, func(e schema.Entry) error { return decodeEntry(e, each) })
+	}
 	return use(l)
 }
 
 func (l *serverLog) scan(each func(*schema.Record) error) error { return l.scanFrom(0, each) }
 
-func scanLog(log *wal.Log, first wire.Zxid, each func(*schema.Record) error) error {
-	return log.Scan(first, func(e schema.Entry) error {
-		r, err := logreplay.DecodeRecord(e)
-		if err != nil {
-			return err
-		}
-		r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
-		return each(r)
-	})
+func decodeEntry(e schema.Entry, use func(*schema.Record) error) error {
+	r, err := logreplay.DecodeRecord(e)
+	if err != nil {
+		return err
+	}
+	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
+	return use(r)
 }
 
 // loadCheckpoint passes on the checkpoint's znodes, parents first, and its sessions. A znode is valid only during the call of
 // addZnode, which returns false if the parent is missing.
 func (l *serverLog) loadCheckpoint(addZnode func(string, *schema.Znode) bool, addSession func(wire.SessionID, schema.Session)) error {
 	var z schema.Znode
-	return l.state.Load(func(path string, value []byte) error {
+	return l.scanCheckpoint(func(path string, value []byte) error {
 		err := z.Unpack(value)
 		if err == nil && !addZnode(path, &z) {
 			err = errors.New("the znode's parent is missing from the checkpoint")
