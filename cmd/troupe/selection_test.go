@@ -76,7 +76,8 @@ var serverCommands = map[string]serverCommand{
 // commandsWithoutTarget start servers, manage a process or its files, or take all servers as arguments.
 var commandsWithoutTarget = []string{"server", "start", "stop", "restart", "status", "check", "ensemble", "ensemble crash", "compare",
 	"backup list", "backup verify", "restore-release", "repair", "ensemble recover",
-	"takeover", "migrate", "test-server", "bench", "chaos", "digest", "version"}
+	"takeover", "migrate", "test-server", "bench", "chaos", "digest", "version",
+	"init", "deploy", "renew", "user", "user add", "user remove", "user rotate", "user enable-grants"}
 
 // eachCommand visits the commands that 'troupe --help' leads to. The subcommands of bench all start their own servers.
 func eachCommand(parent *cobra.Command, visit func(name string, cmd *cobra.Command)) {
