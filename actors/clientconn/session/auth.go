@@ -1,6 +1,8 @@
 package session
 
 import (
+	"slices"
+
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/security/authn"
@@ -41,6 +43,9 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 		isSuperUser := len(ids) == 2 && ids[0].Scheme == "super" // the configuration has no other digest user
 		if isSuperUser && !s.Remember(authn.Credential{ID: ids[1], IsSuperUser: true}) {
 			return closeAsRevoked()
+		}
+		if slices.Contains(s.o.Limits.RequiredAuthSchemes, q.Scheme) && len(ids) > 0 {
+			s.noteAcceptedLogin()
 		}
 		p := connection.AuthResult{IDs: ids, Reply: &responder.PrecomputedReply{}}
 		if auth.IsWrongSuperPassword(ids) {

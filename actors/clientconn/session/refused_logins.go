@@ -80,6 +80,13 @@ func (s *Session) noteRefusedLogin() {
 	}
 }
 
+// noteAcceptedLogin ends the session's series of refusals, unless its ephemerals may still cause another.
+func (s *Session) noteAcceptedLogin() {
+	if !s.conn.AwaitsEphemeralCheck() {
+		s.o.refusedLogins.forget(s.conn.Session())
+	}
+}
+
 // isBarred reports whether the session that the client asks for is left to expire.
 func (s *Session) isBarred() bool {
 	return !s.createsSession && s.o.refusedLogins.bars(s.lifecycle.requested, s.o.Auth.current(), time.Now())

@@ -43,6 +43,21 @@ func TestRefusedLogins_BarASessionOnlyAfterAWholeTimeoutOfRefusals(t *testing.T)
 	}
 }
 
+// Any client can add a digest identity, so that ends a series of refusals only where it is what the server requires.
+func TestRefusedLogins_EndWithARequiredDigest(t *testing.T) {
+	for required, wantBarred := range map[string]bool{"digest": false, "sasl": true} {
+		s, now := attached(t, new(Authenticator)), time.Now()
+		s.o.Limits.RequiredAuthSchemes = []string{required}
+		id, by := s.conn.Session(), s.o.Auth.current()
+		s.o.refusedLogins.add(id, time.Second, by, now.Add(-time.Second))
+		s.Authenticate(&wire.Auth{Scheme: "digest", Auth: []byte("user:password")})
+		s.o.refusedLogins.add(id, time.Second, by, now)
+		if got := s.o.refusedLogins.bars(id, by, now); got != wantBarred {
+			t.Errorf("%s is required: barred = %t, want %t", required, got, wantBarred)
+		}
+	}
+}
+
 func TestRefusedLogins_AreBounded(t *testing.T) {
 	var l refusedLogins
 	for id := range wire.SessionID(2 * maxRefusedSessions) {

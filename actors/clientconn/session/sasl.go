@@ -47,9 +47,7 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 		if !s.Remember(authn.Credential{ID: p.IDs[0], Password: string(a.Password), IsSuperUser: isSuperUser}) {
 			return closeAsRevoked()
 		}
-		if !s.conn.AwaitsEphemeralCheck() {
-			s.o.refusedLogins.forget(s.conn.Session())
-		}
+		s.noteAcceptedLogin()
 		if isSuperUser {
 			p.IDs = append(p.IDs, wire.ID{Scheme: "super"})
 		}
