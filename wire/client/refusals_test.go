@@ -113,3 +113,20 @@ func TestDial_DoesNotRenewTheSessionOfAClientWithoutATicket(t *testing.T) {
 		}
 	})
 }
+
+func TestCheckLogin_PassesOnAReadOnlyServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &fakeServer{t: t, timeout: int32(refusalTimeout.Milliseconds())}
+		s.answer = func(c *fakeConn, r request) (wire.Reply, bool) {
+			if r.op == wire.OpSync {
+				return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.NotReadOnly}}, true
+			}
+			return echo(c, r)
+		}
+		opts := Options{Servers: []string{"0"}, Auth: []wire.Auth{{Scheme: "digest", Auth: []byte("a:b")}},
+			Dial: func(context.Context, string) (net.Conn, error) { return s.pipe(), nil }}
+		if err := CheckLogin(t.Context(), opts); err != nil {
+			t.Errorf("got %v, which keeps a session from the only server that serves", err)
+		}
+	})
+}

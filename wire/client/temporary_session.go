@@ -28,6 +28,9 @@ func CheckLogin(ctx context.Context, opts Options) error {
 		if errors.Is(err, wire.SessionClosedSasl) || errors.Is(err, wire.AuthFailed) { // the server requires other credentials
 			return fmt.Errorf("connect to %s: %w: %w", c.server, ErrLogin, err)
 		}
+		if errors.Is(err, wire.NotReadOnly) { // a read-only server has accepted the credentials
+			return nil
+		}
 		return err
 	})
 }
