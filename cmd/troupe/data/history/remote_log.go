@@ -21,11 +21,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Servers yields the admin APIs of an ensemble's servers in the order in which to try them, or why one is out of reach.
-type Servers = iter.Seq2[*remote.AdminClient, error]
-
-// ReadServers is ReadDataDir for the first server that sends its log.
-func ReadServers(ctx context.Context, servers Servers, q Query) (h *History, err error) {
+// ReadServers is ReadDataDir for the first server that sends its log. The sequence has each admin API, or why it is out of reach.
+func ReadServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q Query) (h *History, err error) {
 	var failures failures
 	for admin, err := range servers {
 		if err == nil {
@@ -47,7 +44,7 @@ func ReadServers(ctx context.Context, servers Servers, q Query) (h *History, err
 
 // ExtractFromServers is ExtractSubtree for running servers. Each writes its checkpoints at other times, so it looks for one whose
 // log proves the whole subtree. If there is none, it uses the one that leaves the fewest znodes unproven.
-func ExtractFromServers(ctx context.Context, servers Servers, q UndoQuery) (best *RecoveredSubtree, err error) {
+func ExtractFromServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q UndoQuery) (best *RecoveredSubtree, err error) {
 	var failures failures
 	for admin, err := range servers {
 		var found *RecoveredSubtree
