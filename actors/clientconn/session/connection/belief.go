@@ -38,7 +38,7 @@ func (c *Conn) isSilentWithoutLease(now time.Time) bool {
 
 // MayHaveExpired reports whether the session could expire at any moment, so that earlier output must not arrive any more.
 func (c *Conn) MayHaveExpired(now time.Time) bool {
-	return c.HasLeaseExpired(now) || c.isSilentWithoutLease(now)
+	return c.lease.HasExpired(now) || c.isSilentWithoutLease(now)
 }
 
 // reportOutput touches the session if that is due. Output without a leader needs no touch, because a leader assumes that a server

@@ -108,3 +108,14 @@ func TestConn_MayHaveExpiredOnceALeaseWouldEnd(t *testing.T) {
 		}
 	}
 }
+
+// A client may shut down its side of the socket after a closeSession, and go on reading.
+func TestConn_KeepsTheOutputOfAClientThatHasClosedItsSession(t *testing.T) {
+	r := leased(t, false)
+	r.ask(1, write, closeLocal)
+	r.do = r.OnClientClosed(nil)
+	r.expect(socketClosed)
+	if r.MayHaveExpired(r.now) {
+		t.Error("the connection would be reset, which discards the replies in its socket")
+	}
+}
