@@ -39,6 +39,9 @@ type applier struct {
 
 // Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
 func (p *Plan) Apply(ctx context.Context) (Result, error) {
+	if onWrite := p.conn.opts.OnWrite; onWrite != nil && !p.Empty() {
+		onWrite()
+	}
 	a := &applier{Plan: p, deletedParents: make(map[string]bool), conflicts: make(map[string]bool), withTemporaryACL: table[planStep, *planStep]{spool: p.spool}}
 	err := a.run(ctx)
 	a.result.Conflicts = slices.SortedFunc(maps.Keys(a.conflicts), ComparePaths)

@@ -95,6 +95,19 @@ func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
 	}
 }
 
+func TestApply_AloneAnnouncesAWrite(t *testing.T) {
+	o, isAnnounced := server(t), false
+	o.OnWrite = func() { isAnnounced = true }
+	p := must(newPlan(t.Context(), connect(t, o), []Node{open("/app", "wanted")}, Options{}))
+	if isAnnounced {
+		t.Error("planning has announced a write")
+	}
+	must(p.Apply(t.Context()))
+	if !isAnnounced {
+		t.Error("applying has announced no write")
+	}
+}
+
 func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
 	for _, canRaise := range []bool{true, false} {
 		ctx, c := t.Context(), connect(t, server(t))

@@ -50,10 +50,15 @@ func Dial(ctx context.Context, opts client.Options, auth []string) (*Conn, error
 // connect opens a connection, and syncs it so that it sees all earlier commits. It resumes the session, which fences
 // the requests of the previous connection.
 func (c *Conn) connect(ctx context.Context) error {
-	conn, err := client.Dial(ctx, c.opts)
+	dial := func() (*client.Conn, error) {
+		opts := c.opts
+		opts.OnWrite = nil // planning probes with writes that change nothing, so Plan.Apply calls it
+		return client.Dial(ctx, opts)
+	}
+	conn, err := dial()
 	if errors.Is(err, client.ErrSessionExpired) {
 		c.opts.Session, c.opts.Password = 0, nil
-		conn, err = client.Dial(ctx, c.opts)
+		conn, err = dial()
 	}
 	if err != nil {
 		return err
