@@ -36,5 +36,5 @@ timeout 60 sh -c 'until curl -s http://127.0.0.1:8080/commands/conf | grep "max_
 	out := carryOut(t, noServer+newInstallation+withoutArguments+correctedReload, nil)
 	wantInOrder(t, out, "\nno bundle", `"outcome":"refuse"`, "A server would start", "0.0.0.0:2181 (all interfaces)", "1 of 1 servers", "SESSION",
 		"server 1 started", "server-1/recent.log", "\nreload refused")
-	wantInOrder(t, out, "+ troupe check strict.cfg", "admin.superUsersOnly", "4lw.commands.whitelist", "+ troupe start")
+	wantInOrder(t, out, "+ troupe check strict.cfg", "or protect the znodes with ACLs\nA server would start", "+ troupe start") // no other warning
 }
