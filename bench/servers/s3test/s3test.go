@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
@@ -116,15 +117,17 @@ func (s *Server) await(ctx context.Context, exited <-chan struct{}) error {
 	}
 }
 
-func (s *Server) put(ctx context.Context, key string, content []byte) error {
-	_, err := s.client.PutObject(ctx, &s3.PutObjectInput{Bucket: new(Bucket), Key: &key, Body: bytes.NewReader(content)})
+func (s *Server) put(ctx context.Context, key string, content []byte, options ...func(*s3.Options)) error {
+	_, err := s.client.PutObject(ctx, &s3.PutObjectInput{Bucket: new(Bucket), Key: &key, Body: bytes.NewReader(content)}, options...)
 	return err
 }
 
 // Put writes an object.
 func (s *Server) Put(t testing.TB, key string, content []byte) {
 	t.Helper()
-	if err := s.put(t.Context(), key, content); err != nil {
+	// SeaweedFS answers some of many concurrent writes with status 500, after which S3's clients try again.
+	withRetries := func(o *s3.Options) { o.Retryer = retry.AddWithMaxAttempts(retry.NewStandard(), 6) }
+	if err := s.put(t.Context(), key, content, withRetries); err != nil {
 		t.Fatal(err)
 	}
 }
