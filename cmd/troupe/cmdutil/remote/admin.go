@@ -176,15 +176,20 @@ func retryDelay(ctx context.Context, r *http.Response) (delay time.Duration, ret
 func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (status int, body []byte, err error) {
 	r, err := a.do(ctx, http.MethodGet, path, func() (string, error) { return "", nil })
 	if err == nil && r.StatusCode == http.StatusUnauthorized { // admin.probesOnly
-		_ = r.Body.Close() // it has only the refusal
-		r, err = a.Send(ctx, http.MethodGet, path)
+		if header, failed := a.credentials.Header(); failed != nil || header != AuthHeader("") {
+			_ = r.Body.Close() // it has only the refusal
+			r, err = a.Send(ctx, http.MethodGet, path)
+		}
 	}
 	if err != nil {
 		return 0, nil, err
 	}
 	defer r.Body.Close()
-	if a.relayFailed(r) || r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden {
+	if a.relayFailed(r) {
 		return 0, nil, a.StatusError(r)
+	}
+	if r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden {
+		return r.StatusCode, nil, a.StatusError(r)
 	}
 	body, err = io.ReadAll(io.LimitReader(r.Body, maxResponseBytes))
 	return r.StatusCode, body, err
