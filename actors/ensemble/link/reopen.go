@@ -78,7 +78,7 @@ func (p *peerConn) connections() (all []*resumableConn) {
 	return slices.DeleteFunc(all, func(c *resumableConn) bool { return !c.isEnabled.Load() })
 }
 
-// socket waits for a move that is under way, since the peer may already have acted on its answer.
+// socket waits for a move that is in progress, since the peer may already have acted on its answer.
 func (c *resumableConn) socket() *quorumport.Socket {
 	c.mu.Lock()
 	defer c.mu.Unlock()

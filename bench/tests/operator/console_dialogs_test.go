@@ -47,7 +47,7 @@ func (p treePage) checkWaitingDialog() {
 	p.expectQuestionAtReload(true)
 	p.picture("waiting")
 	if p.run(query("#dialog")+".open") != "true" {
-		p.t.Error("the dialog has closed while its deletion was under way")
+		p.t.Error("the dialog has closed while its deletion was in flight")
 	}
 	release()
 	p.await("!" + query("#dialog") + ".open")

@@ -107,7 +107,7 @@ func (p treePage) checkLostReplies() {
 	p.confirm(".main")
 	p.await("location.hash === '#tree/lossy/child'")
 
-	// The same create from a new dialog is a new wish.
+	// The same create from a new dialog is a new request.
 	p.show("/lossy")
 	toLose.Store(1000)
 	p.click("#create")

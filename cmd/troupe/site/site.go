@@ -34,7 +34,7 @@ const (
 	superContextFile = "super.context"
 )
 
-// ignoreRules list what Git may have, so that it ignores any other file that an operator adds. copies.log vouches for the
+// ignoreRules list what Git may have, so that it ignores any other file that an operator adds. copies.log belongs to the
 // passwords beside it, so a checkout must not bring a newer one to a directory with older passwords.
 const ignoreRules = `# Only these files have no secrets.
 *

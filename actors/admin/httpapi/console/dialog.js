@@ -23,7 +23,7 @@ const dialog = /** @type {HTMLDialogElement} */ (byID('dialog'));
  * @typedef {object} View A form in the dialog.
  * @property {HTMLFormElement} form
  * @property {boolean} [wide]
- * @property {() => boolean} [isBusy] a request is under way, which closing would not take back
+ * @property {() => boolean} [isBusy] a request is in flight, which closing would not take back
  * @property {() => boolean} [hasDraft]
  * @property {() => void} [onEscape] is called instead of closing, while the view is busy or has a draft
  * @property {() => void} [onClose]

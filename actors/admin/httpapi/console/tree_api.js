@@ -142,7 +142,7 @@ export const edits = new EventTarget();
 /** conflicts has the codes that an edit gets if it has been applied before: BadVersion, NodeExists and NoNode. */
 const conflicts = ['-103', '-110', '-101'];
 
-/** An EditSaver belongs to one dialog or editor. Only there is the same edit a repetition, and not a new wish. */
+/** An EditSaver belongs to one dialog or editor. Only there is the same edit a repetition, and not a new request. */
 export class EditSaver {
   unresolved = { text: '', id: '' }; // the last edit whose outcome is unknown
 
