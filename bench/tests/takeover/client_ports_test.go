@@ -5,6 +5,7 @@ package takeover
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -13,7 +14,6 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/cmdutil/daemon"
 	"troupe/wire"
 )
 
@@ -91,9 +91,12 @@ func (s *site) awaitOutput(text string, command ...string) {
 // awaitUnavailable waits until the server reports that it is unavailable for a reason with this text, and returns the reason.
 func (s *site) awaitUnavailable(text string) (why string) {
 	s.Helper()
-	wait.Until(s.T, "the server says "+text, func() bool {
-		why = daemon.UnavailableReason(s.dir + "/data")
-		return strings.Contains(why, text)
+	wait.NoError(s.T, func() error {
+		status, err := os.ReadFile(filepath.Join(s.dir, "data", "troupe_server.status"))
+		if why = string(status); !strings.Contains(why, text) {
+			return fmt.Errorf("the server's status is %q (%v), want %q", why, err, text)
+		}
+		return nil
 	})
 	return why
 }
