@@ -1,7 +1,7 @@
 version: 2
 updates:
   # The binary embeds the versions and licenses of its modules. On a pull request for the directory /, also run:
-  #   go test -tags integration ./cmd/troupe/commands/helpcmd/license -update
+  #   go test -tags integration ./cmd/troupe/internal/commands/helpcmd/license -update
   #   go mod tidy -C cmd/release
   - package-ecosystem: gomod
     directories: [/, /cmd/release, /.ci/tools]

@@ -21,7 +21,7 @@ on:
       - actors/ensemble/quorumport/**
       - actors/ensemble/members/**
       - actors/ensemble/logreplay/**
-      - cmd/troupe/data/backup/**
+      - cmd/troupe/internal/data/backup/**
       - bench/servers/servertest/earlier_releases.go
       - "**/*upgrade*_test.go"
       - "**/*_compat_test.go"

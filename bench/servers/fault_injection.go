@@ -16,7 +16,7 @@ import (
 	"troupe/bench/servers/alarms"
 )
 
-// A binary built with the tag "faults" creates a fault socket itself: see cmd/troupe/server/faults.go. Other binaries
+// A binary built with the tag "faults" creates a fault socket itself: see cmd/troupe/internal/server/faults.go. Other binaries
 // ignore the environment variable, and need ServerSpec.FaultSocket.
 const (
 	faultsTag      = "faults"

@@ -21,7 +21,7 @@ import (
 // Paths relative to the repository's root.
 const (
 	licenseFile = "LICENSE"
-	projectFile = "cmd/troupe/commands/helpcmd/license/project.txt" // what 'troupe version --licenses' prints first
+	projectFile = "cmd/troupe/internal/commands/helpcmd/license/project.txt" // what 'troupe version --licenses' prints first
 	manualDir   = "cmd/troupe/manual/"
 )
 

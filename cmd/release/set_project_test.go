@@ -123,15 +123,15 @@ func TestSetProject_MakesTheModuleFetchable(t *testing.T) {
 	output(t, commandIn(root, nil, "go", "list", "-deps", "-test", "-tags=faults", "./...")) // fails for an import that is left
 	output(t, commandIn(root, nil, "go", "list", "-C", "cmd/release", "-deps", "-test", "./..."))
 	for file, want := range map[string]string{
-		licenseFile:                                       exampleLicense,
-		"README.md":                                       "\n## License\n",
-		manualDir + "install.md":                          "go install " + path + "/cmd/troupe@latest",
-		manualDir + "testservers.md":                      "go get " + path + "/bench/zktest",
-		manualDir + "recipes.md":                          `"` + path + `/wire/recipe"`,
-		"cmd/troupe/containers/kube/restore.go":           `"troupe/restore"`, // an annotation, which must not change
-		"cmd/release/chart/Chart.yaml":                    " troupe/registry:",
-		"cmd/release/go.mod":                              "module " + path + "/cmd/release\n",
-		"cmd/troupe/commands/helpcmd/license/project.txt": "https://" + path + "\n",
+		licenseFile:                  exampleLicense,
+		"README.md":                  "\n## License\n",
+		manualDir + "install.md":     "go install " + path + "/cmd/troupe@latest",
+		manualDir + "testservers.md": "go get " + path + "/bench/zktest",
+		manualDir + "recipes.md":     `"` + path + `/wire/recipe"`,
+		"cmd/troupe/internal/containers/kube/restore.go":           `"troupe/restore"`, // an annotation, which must not change
+		"cmd/release/chart/Chart.yaml":                             " troupe/registry:",
+		"cmd/release/go.mod":                                       "module " + path + "/cmd/release\n",
+		"cmd/troupe/internal/commands/helpcmd/license/project.txt": "https://" + path + "\n",
 	} {
 		if n := strings.Count(mustRead(t, root, file), want); n != 1 {
 			t.Errorf("%s has %q %d times, want once", file, want, n)

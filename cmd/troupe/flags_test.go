@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 func TestLongFlags_MayHaveOneDash(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/wait"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {

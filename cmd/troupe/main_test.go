@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/commands/cmdtest"
-	"troupe/cmd/troupe/commands/helpcmd"
-	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/helpcmd"
+	"troupe/cmd/troupe/internal/commands/sharedflags"
 	"troupe/cmd/troupe/manual"
 )
 

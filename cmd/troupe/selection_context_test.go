@@ -13,7 +13,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 // startSite runs the servers of a new site at 127.0.0.1 to 127.0.0.3, with free ports. It returns the super user's context, and

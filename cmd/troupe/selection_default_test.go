@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 // An invalid value shows that a command consults a variable, without running the command.

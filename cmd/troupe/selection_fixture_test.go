@@ -12,7 +12,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )
 

@@ -18,9 +18,9 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/cmdutil/output"
-	"troupe/cmd/troupe/cmdutil/remote"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/cmdutil/output"
+	"troupe/cmd/troupe/internal/cmdutil/remote"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 func TestSharedFlags_EveryClientCommandHasTLSAndAuthFlags(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 
 // scriptStep is a command, and what a script matches in its standard output.

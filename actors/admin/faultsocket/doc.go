@@ -11,5 +11,5 @@
 //	delay KIND 0     the messages that are being delayed go on at once
 //
 // KIND is one of the actors in the supervision tree, or inject.KindPeerMessage. A binary that is built with the tag
-// faults has more commands: see cmd/troupe/server/faults.go.
+// faults has more commands: see cmd/troupe/internal/server/faults.go.
 package faultsocket

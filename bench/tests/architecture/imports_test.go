@@ -202,7 +202,7 @@ func pure(p *pkg) bool {
 
 // decidesOnSignals reports whether a package is a state machine of lock or register, which may use the names of signals.
 func decidesOnSignals(p *pkg) bool {
-	return strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/wrapped/") || strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/commands/recipecmd/")
+	return strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/internal/wrapped/") || strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe/internal/commands/recipecmd/")
 }
 
 // TestArch_PurePackagesHaveNoSideEffects forbids actors, files, sockets, clocks, randomness and goroutines in the state
@@ -256,12 +256,12 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 // test-server) may import a package of bench.
 func TestArch_OperatorCommandsDoNotImportTestHarness(t *testing.T) {
 	allowed := map[string][]string{
-		"troupe/cmd/troupe/commands/testcmd":  {"troupe/bench/chaos", "troupe/bench/chaos/procedure", "troupe/bench/chaos/production", "troupe/bench/command"},
-		"troupe/cmd/troupe/server/testserver": {"troupe/bench/zktest"},
+		"troupe/cmd/troupe/internal/commands/testcmd":  {"troupe/bench/chaos", "troupe/bench/chaos/procedure", "troupe/bench/chaos/production", "troupe/bench/command"},
+		"troupe/cmd/troupe/internal/server/testserver": {"troupe/bench/zktest"},
 	}
 	all := module(t)
 	ours(all, func(p *pkg) {
-		if !strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe") || p.ImportPath == "troupe/cmd/troupe/commands/cmdtest" {
+		if !strings.HasPrefix(p.ImportPath, "troupe/cmd/troupe") || p.ImportPath == "troupe/cmd/troupe/internal/commands/cmdtest" {
 			return
 		}
 		for _, i := range p.Imports {

@@ -56,9 +56,9 @@ const unsafeException = "actors/protoactor/remote_start_race.go"
 
 // rawSyscallFiles share their own buffers with the kernel.
 var rawSyscallFiles = []string{
-	root + "/cmd/troupe/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
-	root + "/cmd/troupe/wrapped/inherited_linux.go",       // x/sys/unix has neither sigaction nor fork
-	root + "/wire/recipe/lease_clock_linux.go",            // programs that import the package need no other module in their go.sum
+	root + "/cmd/troupe/internal/cmdutil/remote/hide_passwords.go", // the kernel reads the command line from this process's memory
+	root + "/cmd/troupe/internal/wrapped/inherited_linux.go",       // x/sys/unix has neither sigaction nor fork
+	root + "/wire/recipe/lease_clock_linux.go",                     // programs that import the package need no other module in their go.sum
 }
 
 // TestArch_NoAccessToOtherModulesInternals forbids unsafe, linkname and reflection on unexported fields, in all files,

@@ -24,18 +24,18 @@ var runPlanted = flag.Bool("planted", false, "check that troupe chaos finds the 
 // environment variable TROUPE_PLANTED_BUG names the check, so one binary serves for all bugs.
 var plantedBugs = []struct{ check, faults, file, before, code string }{
 	// A restore to a time stops early.
-	{"backup", "restore-drill", "cmd/troupe/commands/backupcmd/restore.go", "return restore(cfg, c.Path,",
+	{"backup", "restore-drill", "cmd/troupe/internal/commands/backupcmd/restore.go", "return restore(cfg, c.Path,",
 		"if !at.Time.IsZero() { at.Time = at.Time.Add(-time.Second) }"},
 	// Any server is safe to stop while there is a leader.
 	{"can-stop", "safe-stop,kill-follower", "cluster/health/health.go", "m, found := r.Member(id)", "if r.LeaderID != wire.Nobody { return nil }"},
 	// Only the first election is recorded.
 	{"events", "transfer-leadership", "actors/admin/events/recorder.go", "if !isStandalone &&", "canTell = canTell && !r.hasServed"},
 	// A command reports success without sending its request.
-	{"effect", "transfer-leadership", "cmd/troupe/commands/ensemblecmd/transfer_leadership.go", "if err := postWithRetry(", `return "done", answer, nil`},
+	{"effect", "transfer-leadership", "cmd/troupe/internal/commands/ensemblecmd/transfer_leadership.go", "if err := postWithRetry(", `return "done", answer, nil`},
 	// A server takes its files for damaged after a checkpoint.
 	{"no-alarm", "bulk-load", "actors/ensemble/logreplay/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
 	// The suggested undo names a file that does not exist.
-	{"advice", "undo-deletion", "cmd/troupe/commands/znodecmd/log.go", "h.UndoHint.Command = ", `server += ".old"`},
+	{"advice", "undo-deletion", "cmd/troupe/internal/commands/znodecmd/log.go", "h.UndoHint.Command = ", `server += ".old"`},
 	// A server forgets the watches that a client restores.
 	{"libraries", "kill-all", "actors/data/tree/responder/watch_events.go", "nt.restoreWatches(cn, q.Data,", "q.Data = nil"},
 	// A periodic task leaks goroutines.

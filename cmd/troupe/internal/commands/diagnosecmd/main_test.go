@@ -1,0 +1,11 @@
+//go:build integration
+
+package diagnosecmd
+
+import (
+	"testing"
+
+	"troupe/cmd/troupe/internal/commands/cmdtest"
+)
+
+func TestMain(m *testing.M) { cmdtest.Main(m) }

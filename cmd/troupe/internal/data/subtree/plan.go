@@ -1,0 +1,313 @@
+package subtree
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strings"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/cmd/troupe/internal/cmdutil/progress"
+	"troupe/wire"
+)
+
+// Options are the options of a plan.
+type Options struct {
+	// Overwrite also resets the data and ACLs of existing znodes.
+	Overwrite bool
+	// Approved, unless nil, is an earlier plan. The new plan has only those of its writes that are still to be done, and
+	// whose conditions still hold. Any other difference is a Conflict.
+	Approved *SavedPlan
+	// UnchangedSince, unless 0, skips the znodes that clients may have changed after this zxid.
+	UnchangedSince wire.Zxid
+	History        History
+	// IgnoreSequenceCounters allows a plan after which sequential creates would collide with the copied znodes.
+	IgnoreSequenceCounters bool
+	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence: it is raised to that value minus
+	// the number of children to be created. Otherwise it is raised to Node.NextSequence first, so that clients may add
+	// sequential children meanwhile.
+	ExactSequenceCounters bool
+	// Action, unless 0, is declared to the server, which then records an event for the first write.
+	Action wire.OperatorAction
+	// Verbose makes Print list every znode.
+	Verbose  bool
+	Progress *progress.Meter
+}
+
+// History is what the servers' log says about deletions and ACL changes, which a Stat cannot date. The zero value says nothing.
+type History struct {
+	// Changed has the paths that were deleted, or whose ACL was set, after the earlier plan or Options.UnchangedSince.
+	Changed map[string]bool
+	// End is the zxid up to which Changed is complete, and ACLVersions has the ACL versions other than 0 at that zxid.
+	End         wire.Zxid
+	ACLVersions map[string]int32
+	// Fork is nil unless the plan redoes lost writes. ACLVersions are then those at the fork.
+	Fork *Fork
+}
+
+// Action is what a plan does about a znode.
+type Action string
+
+// These are the actions that a plan can take on a znode.
+const (
+	Create              Action = "create"
+	Overwrite           Action = "overwrite"
+	AdjustVersionsOrACL Action = "adjust" // raise a version or sequence counter, or replace a temporary ACL with the final one
+	DiffersButKept      Action = "differs"
+	Skip                Action = "skip"
+	Conflict            Action = "conflict" // the znode is not as Options.Approved has compared it
+)
+
+// Change describes what a plan will do to one znode.
+type Change struct {
+	Action Action `json:"action"`
+	Path   string `json:"path"`
+	Detail string `json:"detail,omitempty"`
+}
+
+// Plan is the difference between the wanted nodes and a server's znodes, with the writes that make the server match.
+type Plan struct {
+	// Zxid is the server's zxid when planning began. The plan reflects all writes up to it.
+	Zxid           wire.Zxid
+	UnchangedCount int
+	// EphemeralCount is the number of ephemeral nodes, which are always skipped.
+	EphemeralCount int
+	// HasCounters reports whether any wanted node has a version or a sequence counter.
+	HasCounters bool
+	// PreservesVersions reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
+	// start at 0 in the copies.
+	PreservesVersions bool
+	// UnverifiedCount is the number of znodes that are skipped because a client may have changed them after
+	// Options.UnchangedSince.
+	UnverifiedCount int
+
+	conn            *Conn
+	opts            Options
+	spool           *spool
+	root            string   // the deepest common ancestor of the wanted nodes
+	approved        Decision // that of Options.Approved for the znode that is being planned
+	changes         table[Change, *Change]
+	counts          map[Action]int
+	writes          table[planStep, *planStep] // creates and data writes
+	finalACLChanges table[planStep, *planStep] // ACL changes, which run last because a new ACL may forbid creates
+	maxRequest      int                        // the size of the largest request that the server accepts; 0 for Keeper, which has no limit
+	needsStaging    bool                       // some step is staged
+}
+
+// NewPlan compares nodes with the server's znodes, and changes nothing. Ancestors that neither side has are planned
+// without data, and with the ACL of the first node below them.
+func NewPlan(ctx context.Context, conn *Conn, nodes Nodes, o Options) (p *Plan, err error) {
+	p = &Plan{conn: conn, opts: o}
+	p.PreservesVersions, err = conn.SupportsSettingVersions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	err = p.compareAll(ctx, nodes)
+	if err == nil {
+		err = p.preflight(ctx)
+	}
+	return p, cmp.Or(p.Err(), err)
+}
+
+// Err returns the error if a temporary file could not be read, so that a list of changes or decisions has ended early.
+func (p *Plan) Err() error {
+	if p.opts.Approved != nil {
+		return cmp.Or(p.spool.err, p.opts.Approved.spool.err)
+	}
+	return p.spool.err
+}
+
+// parent is the result of planning a znode, as far as the planning of its children needs it.
+type parent struct {
+	path    string
+	step    *planStep // the step that creates the znode or raises its counter, not yet in Plan.writes; may be nil
+	missing bool
+	blocked bool // the znode will not exist, or cannot have children
+	// replaced means that a client has created the znode again since Options.Approved, with a sequence counter that the
+	// restored children could collide with.
+	replaced bool
+	// mayHaveHadOthers means that children may have been created and deleted since a Fork.
+	mayHaveHadOthers bool
+	// pzxid is that of the last create or delete of a live child. A missing znode inherits it.
+	pzxid    wire.Zxid
+	sequence int32 // the sequence counter that the plan leaves behind, if the server cannot set it
+	// wantedSequence is the node's counter, and lastSequential the child to be created with the highest number below it.
+	wantedSequence int32
+	lastSequential *Node
+}
+
+// parentAt returns the parent for a znode that exists.
+func parentAt(live *state) *parent {
+	if live.code == wire.NoAuth { // the stat may be unknown
+		return &parent{pzxid: math.MaxInt64}
+	}
+	return &parent{pzxid: live.stat.Pzxid}
+}
+
+func (p *Plan) note(n *Node, a Action, detail string) {
+	p.changes.add(&Change{a, n.Path, detail})
+	p.counts[a]++
+}
+
+// leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not said the same.
+func (p *Plan) leaveAlone(n *Node, why string) {
+	if p.opts.History.Fork == nil && (p.opts.Approved == nil || p.approved.Skip) {
+		p.note(n, Skip, why)
+	} else {
+		p.note(n, Conflict, why)
+	}
+}
+
+// add plans the writes for one znode, given its state on the server and the plan for its parent.
+func (p *Plan) add(n *Node, live *state, up *parent) *parent {
+	missing, approved := live.code == wire.NoNode, p.approved
+	switch {
+	case n.Kind == wire.Ephemeral:
+		p.note(n, Skip, "ephemeral")
+		p.EphemeralCount++
+	case up.blocked:
+		p.leaveAlone(n, "its parent is skipped")
+	case live.stat.EphemeralOwner != 0:
+		p.leaveAlone(n, "an ephemeral znode has this path now")
+	case live.code == wire.NoAuth:
+		const why = "it exists, and its ACL forbids reading it"
+		switch {
+		case n.IsAboveSubtree:
+		case p.opts.Overwrite || approved.writes():
+			p.leaveAlone(n, why)
+		default:
+			p.note(n, Skip, why)
+		}
+		return parentAt(live)
+	case !missing:
+		return p.planExisting(n, live)
+	case p.opts.History.Fork != nil:
+		if p.planLostCreate(n, up) {
+			return p.planCreate(n, up)
+		}
+	case p.opts.History.Changed[n.Path]:
+		p.leaveAlone(n, "deleted after the plan")
+	case p.opts.Approved != nil && !approved.Create:
+		p.leaveAlone(n, "it is missing, and the plan does not create it")
+	case p.opts.Approved != nil && approved.Content != contentChecksum(n):
+		p.leaveAlone(n, "the source differs from that of the plan")
+	case up.replaced:
+		p.leaveAlone(n, "its parent was deleted and created again after the plan")
+	case p.opts.UnchangedSince != 0 && up.pzxid > max(p.opts.UnchangedSince, p.opts.History.End):
+		p.leaveAlone(n, "it may have been deleted after the plan")
+		p.UnverifiedCount++
+	default:
+		return p.planCreate(n, up)
+	}
+	return &parent{missing: missing, blocked: true}
+}
+
+func (p *Plan) planCreate(n *Node, up *parent) *parent {
+	if up.step != nil {
+		up.step.children++
+	}
+	up.countCreate(n)
+	p.note(n, Create, "")
+	return &parent{step: &planStep{Node: n, kind: createNode}, missing: true, pzxid: up.pzxid}
+}
+
+// isProtected reports whether a client has written a znode after Options.UnchangedSince. A later write that stored the
+// wanted data does not count, because it came from an interrupted run, which may not have set the ACL yet. Nor does
+// that run's create of a very large znode.
+func (p *Plan) isProtected(n *Node, live *state, dataDiffer bool) bool {
+	since := p.opts.UnchangedSince
+	switch {
+	case since == 0:
+		return false
+	case p.opts.History.Changed[n.Path]:
+		return true
+	case awaitsData(n, live):
+		return false
+	case live.stat.Czxid > since:
+		return true
+	}
+	return dataDiffer && live.stat.Mzxid > since
+}
+
+// awaitsData reports whether an interrupted run has created a very large znode empty, and nobody has set its data since.
+// A restore raises the ACL version in the multi that creates the znode, whereas a client's create leaves it at 0.
+func awaitsData(n *Node, live *state) bool {
+	return len(n.Data) > multiMargin && len(live.data) == 0 && live.stat.Mzxid == live.stat.Czxid &&
+		n.Aversion > 0 && live.stat.Aversion > 0 && (sameACL(live.acl, n.ACL) || isStaging(live.acl, n.ACL))
+}
+
+// planExisting plans the writes for a znode that already exists on the server.
+func (p *Plan) planExisting(n *Node, live *state) *parent {
+	before, self := p.changes.count, parentAt(live)
+	self.sequence = p.conn.nextSequence(live.stat)
+	staged := isStaging(live.acl, n.ACL)
+	if !n.IsAboveSubtree {
+		p.planContent(n, live, !bytes.Equal(live.data, n.Data), !staged && !sameACL(live.acl, n.ACL))
+	}
+	approved, isFirstPlan := p.approved, p.opts.Approved == nil
+	switch {
+	case !staged:
+	case isFirstPlan || approved.Create || approved.FinishACL:
+		p.note(n, AdjustVersionsOrACL, "finish the ACL of an interrupted run")
+		p.finalACLChanges.add(&planStep{Node: n, kind: finishACL, plannedStat: live.stat})
+	default:
+		p.leaveAlone(n, "its ACL was set after the plan")
+	}
+	now := self.sequence
+	counterIsLow := n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now
+	switch {
+	case !counterIsLow || !p.PreservesVersions || n.isEarlierStateOf(live.stat):
+	case isFirstPlan || approved.Create || approved.RaiseSequence:
+		p.note(n, AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
+		self.step = &planStep{Node: n, kind: raiseSequence}
+	default:
+		self.replaced = live.stat.Czxid > p.opts.Approved.Zxid
+	}
+	if p.changes.count == before && !n.IsAboveSubtree {
+		p.UnchangedCount++
+	}
+	return self
+}
+
+// planContent plans the writes of the data and the ACL of a znode that exists.
+func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
+	var what []string
+	if dataDiffer {
+		what = append(what, fmt.Sprintf("data (%d bytes now, %d wanted)", len(live.data), len(n.Data)))
+	}
+	if aclDiffers {
+		what = append(what, "ACL")
+	}
+	detail, approved := strings.Join(what, ", "), p.approved
+	switch {
+	case detail == "":
+	case !p.opts.Overwrite && !approved.Create:
+		p.note(n, DiffersButKept, detail)
+	case p.opts.History.Fork != nil && (p.isProtected(n, live, dataDiffer) || aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]):
+		p.note(n, Conflict, "a later write has changed it too")
+	case p.opts.Approved != nil && !approved.allowsOverwrite(n, live, dataDiffer, aclDiffers), p.isProtected(n, live, dataDiffer):
+		p.leaveAlone(n, "changed after the plan")
+	case p.opts.UnchangedSince != 0 && aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]:
+		p.leaveAlone(n, "its ACL may have been set after the plan")
+		p.UnverifiedCount++
+	default:
+		p.note(n, Overwrite, detail)
+		if dataDiffer {
+			p.writes.add(&planStep{Node: n, kind: setData, plannedStat: live.stat})
+		}
+		if aclDiffers {
+			p.finalACLChanges.add(&planStep{Node: n, kind: setACL, plannedStat: live.stat, followsSetData: dataDiffer})
+		}
+	}
+}
+
+// Changes is an iter.Seq of the plan's changes, depth first.
+func (p *Plan) Changes(yield func(*Change) bool) { p.changes.all(yield) }
+
+// Count returns the number of changes with an action.
+func (p *Plan) Count(a Action) int { return p.counts[a] }
+
+// Empty reports whether Apply would write nothing.
+func (p *Plan) Empty() bool { return p.writes.count+p.finalACLChanges.count == 0 }

@@ -1,8 +1,0 @@
-//go:build !linux && !darwin
-
-package wrapped
-
-import "troupe/cmd/troupe/wrapped/job"
-
-func canListProcesses() bool                  { return false }
-func descendants([]job.Process) []job.Process { return nil }
