@@ -8,9 +8,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"troupe/actors/clientconn/listeners"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/quorumport"
+	"troupe/actors/internal/clientconn/listeners"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/telemetry/event"

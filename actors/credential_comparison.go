@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peerrpc"
-	"troupe/actors/security/blind"
+	"troupe/actors/internal/ensemble/link"
+	"troupe/actors/internal/security/blind"
 	"troupe/cluster/health"
 	"troupe/wire"
 )

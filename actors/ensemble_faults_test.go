@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/data/tree"
 	"troupe/actors/supervise"
 	"troupe/wire"
 )

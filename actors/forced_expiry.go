@@ -7,9 +7,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/ensemble/leader"
+	"troupe/actors/internal/data/tree"
+	"troupe/actors/internal/ensemble/leader"
 	"troupe/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/actors/clientconn/session/compression"
+	"troupe/actors/internal/clientconn/session/compression"
 	"troupe/actors/security/certtest"
 	"troupe/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/quorumport"
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/cluster/membership"
 )

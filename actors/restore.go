@@ -8,7 +8,7 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/peer"
+	"troupe/actors/internal/ensemble/peer"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 )

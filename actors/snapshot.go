@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"troupe/actors/data/checkpoint"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/internal/data/tree"
 	"troupe/actors/state"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"

@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/admin/monitor"
-	"troupe/actors/telemetry/traces"
+	"troupe/actors/internal/telemetry/traces"
 )
 
 // traceWarningInterval rate-limits warnings about an unreachable trace collector.

@@ -9,9 +9,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/inject"
+	"troupe/actors/internal/data/tree"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )

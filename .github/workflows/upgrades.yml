@@ -16,7 +16,7 @@ on:
       - cluster/zab/**
       - cluster/handshake/**
       - actors/data/tree/znode/**
-      - actors/ensemble/link/**
+      - actors/internal/ensemble/link/**
       - actors/ensemble/peerrpc/**
       - actors/ensemble/quorumport/**
       - actors/ensemble/members/**

@@ -11,7 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/ensemble/role"
+	"troupe/actors/internal/ensemble/role"
 	"troupe/actors/supervise"
 	"troupe/wire"
 	"troupe/wire/peermsg"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/wire"
 )

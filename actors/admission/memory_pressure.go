@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/wire"
 )

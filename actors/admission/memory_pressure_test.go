@@ -10,7 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/logtest"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/wire/properties"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 )
 
 // readKeeperConfig applies the configuration of a ClickHouse Keeper.

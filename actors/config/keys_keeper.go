@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 	"troupe/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"

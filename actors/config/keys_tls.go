@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"troupe/actors/security/keystore"
+	"troupe/actors/internal/security/keystore"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/certtest"
-	"troupe/actors/security/revocation"
 )
 
 // TestSecure_ValidatesClientTLSKeys checks the warnings and errors that various client TLS settings cause.

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/properties"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"unicode"
 
-	"troupe/actors/config/keeper"
+	"troupe/actors/internal/config/keeper"
 	"troupe/wire/properties"
 )
 

@@ -3,7 +3,7 @@ package sessions
 import (
 	"time"
 
-	"troupe/cluster/expiry"
+	"troupe/cluster/internal/expiry"
 	"troupe/wire"
 	"troupe/wire/schema"
 )

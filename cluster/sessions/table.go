@@ -23,7 +23,7 @@ import (
 	"math"
 	"time"
 
-	"troupe/cluster/expiry"
+	"troupe/cluster/internal/expiry"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/internal/actortest/deadport"
 	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"

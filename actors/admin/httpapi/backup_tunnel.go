@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 )
 
 // backupCommands are the commands that a backup may send through the quorum port.

@@ -9,8 +9,8 @@ import (
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/fourletter"
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/admin/monitor"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/state"
 )

@@ -9,8 +9,8 @@ import (
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/httpapi/console"
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/config"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )

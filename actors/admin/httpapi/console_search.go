@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/access"
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/treesearch"

@@ -18,7 +18,7 @@ import (
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/adminapi"
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/telemetry/logs"
 )
 

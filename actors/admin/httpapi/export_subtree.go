@@ -12,9 +12,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/wire"
 )
 

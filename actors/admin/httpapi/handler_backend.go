@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 )
 
 // backend holds what all admin HTTP handlers share: access to the ZooKeeper server, and the overload-protected HTTP

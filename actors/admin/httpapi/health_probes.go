@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/wire"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"troupe/actors/admin/access"
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/ensemble/peerrpc"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )

@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/require"
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/security/tlsserver"
 	"troupe/wire"
 	"troupe/wire/peermsg"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/telemetry/event"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 )
 
 // TestUpload_SlowBodyTimesOut: a body that trickles in times out, although the client keeps sending.

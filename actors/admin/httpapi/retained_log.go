@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire/schema"

@@ -10,8 +10,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/ensemble/importer"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/actors/state"
 	"troupe/persistence"
 	"troupe/persistence/snapshot"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/internal/admin/httpapi/overload"
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/wire"

@@ -10,9 +10,9 @@ import (
 
 	"troupe/actors/clientconn/session"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/grants"
 	"troupe/actors/security/tlsserver"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
 )

@@ -10,9 +10,9 @@ import (
 
 	"troupe/actors/clientconn/session"
 	"troupe/actors/clientconn/session/connection"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/supervise"
-	"troupe/actors/telemetry/disconnects"
 )
 
 const reasonStalled disconnects.Reason = "connection closed: a part of this server is stuck, so the session could expire here"

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admission"
 	"troupe/actors/config"
-	"troupe/actors/data/tree"
+	"troupe/actors/internal/data/tree"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"syscall"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 )
 

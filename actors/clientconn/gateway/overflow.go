@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 )
 
 // maxOverflow is the number of connections that may be open over a limit. Their descriptors come out of the reserve.

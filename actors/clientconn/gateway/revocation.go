@@ -11,10 +11,10 @@ import (
 	"troupe/actors/clientconn/session"
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/config"
+	"troupe/actors/internal/security/revocation"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/authn"
-	"troupe/actors/security/revocation"
 	"troupe/actors/security/tlsserver"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/wire"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/clientconn/session/connection"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/data/tree"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/authn"
 	"troupe/actors/security/sasl"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/sessions"
 	"troupe/wire"

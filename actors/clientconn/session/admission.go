@@ -8,7 +8,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
-	"troupe/actors/clientconn/session/explain"
+	"troupe/actors/internal/clientconn/session/explain"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )

@@ -5,8 +5,8 @@ import (
 
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/authn"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/wire"
 )
 

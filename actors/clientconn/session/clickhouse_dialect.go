@@ -8,8 +8,8 @@ import (
 	"net"
 	"sync/atomic"
 
-	"troupe/actors/clientconn/session/compression"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/clientconn/session/compression"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

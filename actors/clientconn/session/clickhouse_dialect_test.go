@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"troupe/actors/clientconn/session/compression"
+	"troupe/actors/internal/clientconn/session/compression"
 	"troupe/wire"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
-	"troupe/actors/data/tree"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/data/tree"
+	"troupe/actors/internal/telemetry/disconnects"
 )
 
 // Reasons why clients are refused or disconnected. Package connection has more.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"troupe/actors/admission"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/data/tree"
 	"troupe/actors/security/sasl"
 	"troupe/actors/telemetry/expiries"
 	"troupe/wire"

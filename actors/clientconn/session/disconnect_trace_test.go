@@ -16,7 +16,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"
 )

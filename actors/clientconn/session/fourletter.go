@@ -3,9 +3,9 @@ package session
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/data/tree"
+	"troupe/actors/internal/telemetry/disconnects"
 )
 
 func (s *Session) onWord(c actor.Context, m *FourLetterWord) {

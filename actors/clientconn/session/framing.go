@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"troupe/actors/clientconn/session/connection"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

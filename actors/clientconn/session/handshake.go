@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

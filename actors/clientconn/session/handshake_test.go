@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"troupe/actors/admission"
-	"troupe/actors/clientconn/session/compression"
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/clientconn/session/compression"
 	"troupe/wire"
 )
 

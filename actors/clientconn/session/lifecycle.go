@@ -9,8 +9,8 @@ import (
 
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/authn"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/expiries"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"

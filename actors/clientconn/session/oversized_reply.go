@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"troupe/actors/clientconn/session/explain"
+	"troupe/actors/internal/clientconn/session/explain"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"
 )

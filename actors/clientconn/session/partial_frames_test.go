@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 )
 
 // TestSlowUploads_SlowestClientIsDisconnectedFirst: a request may take any time as long as it arrives at the speed that the slow pool requires.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"troupe/actors/admission"
+	"troupe/actors/internal/sys/nonblock"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/tlsserver"
-	"troupe/actors/sys/nonblock"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
 	"troupe/wire"
 )

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

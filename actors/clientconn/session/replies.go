@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )

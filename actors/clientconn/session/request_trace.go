@@ -3,8 +3,8 @@ package session
 import (
 	"time"
 
-	"troupe/actors/clientconn/session/explain"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/clientconn/session/explain"
 	"troupe/actors/security/authn"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"

@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"
 )

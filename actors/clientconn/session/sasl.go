@@ -6,9 +6,9 @@ import (
 
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/authn"
 	"troupe/actors/security/sasl"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/wire"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"troupe/actors/clientconn/session/compression"
+	"troupe/actors/internal/clientconn/session/compression"
+	"troupe/actors/internal/sys/nonblock"
 	"troupe/actors/security/tlsserver"
-	"troupe/actors/sys/nonblock"
 )
 
 // minDrainTimeout is how long a client may read nothing of its pending output before it is disconnected, unless its

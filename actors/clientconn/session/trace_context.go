@@ -7,7 +7,7 @@ import (
 	"net"
 	"strings"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/wire"
 )
 

@@ -4,8 +4,8 @@ import (
 	"net"
 	"time"
 
+	"troupe/actors/internal/sys/nonblock"
 	"troupe/actors/security/tlsserver"
-	"troupe/actors/sys/nonblock"
 )
 
 // Output that the client's machine has not acknowledged may still arrive, and would prolong its library's belief in the session.

@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/data/txlog"
+	"troupe/actors/internal/data/txlog"
 	"troupe/persistence/snapshot"
 	"troupe/wire"
 	"troupe/wire/schema"

@@ -12,7 +12,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/data/txlog"
+	"troupe/actors/internal/data/txlog"
 	"troupe/actors/supervise"
 	"troupe/persistence/snapshot"
 	"troupe/wire"

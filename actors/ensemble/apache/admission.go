@@ -15,7 +15,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/role"
+	"troupe/actors/internal/ensemble/role"
 	"troupe/actors/security/trust"
 	"troupe/cluster/apache"
 	"troupe/persistence/zookeeper"

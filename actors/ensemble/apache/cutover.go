@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/internal/data/txlog"
 	"troupe/cluster/apache"
 	"troupe/wire"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/config"
-	"troupe/actors/data/txlog"
-	"troupe/actors/ensemble/peer"
+	"troupe/actors/internal/data/txlog"
+	"troupe/actors/internal/ensemble/peer"
 	"troupe/actors/state"
 	"troupe/cluster/apache"
 	"troupe/cluster/membership"

@@ -17,7 +17,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"

@@ -9,12 +9,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/data/txlog"
-	"troupe/actors/ensemble/clients"
-	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/internal/data/tree"
+	"troupe/actors/internal/data/txlog"
+	"troupe/actors/internal/ensemble/clients"
+	"troupe/actors/internal/ensemble/peer"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/apache"

@@ -3,7 +3,7 @@ package apache
 import (
 	"testing"
 
-	"troupe/actors/ensemble/peer"
+	"troupe/actors/internal/ensemble/peer"
 	"troupe/cluster/apache"
 	"troupe/wire"
 	"troupe/wire/peermsg"

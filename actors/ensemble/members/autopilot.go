@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"troupe/actors/ensemble/leader"
+	"troupe/actors/internal/ensemble/leader"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/membership"
 )

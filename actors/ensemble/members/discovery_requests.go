@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/peerrpc"
+	"troupe/actors/internal/ensemble/leader"
 	"troupe/cluster/discovery"
 	"troupe/cluster/membership"
 	"troupe/wire"

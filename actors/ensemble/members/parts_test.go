@@ -11,10 +11,10 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/internal/ensemble/link"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/cluster/health"

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
+	"troupe/actors/internal/actortest/deadport"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/actortest/deadport"
+	"troupe/actors/internal/actortest/deadport"
 )
 
 // TestConnect_StalledDialDoesNotDelayNext: an attempt that gets no answer does not delay the next one, and is

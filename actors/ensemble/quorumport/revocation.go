@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/trust"
 )
 

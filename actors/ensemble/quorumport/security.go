@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
 	"troupe/wire/peermsg"

@@ -6,7 +6,7 @@ import (
 	"net"
 	"syscall"
 
-	"troupe/actors/sys/nonblock"
+	"troupe/actors/internal/sys/nonblock"
 )
 
 // socketReader reads a socket as net.TCPConn does, but with package nonblock. One goroutine at a time may use it.

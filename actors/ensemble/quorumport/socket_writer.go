@@ -6,7 +6,7 @@ import (
 	"sync"
 	"syscall"
 
-	"troupe/actors/sys/nonblock"
+	"troupe/actors/internal/sys/nonblock"
 )
 
 // socketWriter is a connection whose Write never blocks. The caller's goroutine writes what the socket accepts at once.

@@ -10,8 +10,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/checkpoint"
-	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/internal/data/tree"
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/wire"

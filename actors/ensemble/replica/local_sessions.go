@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"troupe/actors/ensemble/clients"
+	"troupe/actors/internal/ensemble/clients"
 	"troupe/wire"
 )
 

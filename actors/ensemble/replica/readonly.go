@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/ensemble/peer"
+	"troupe/actors/internal/ensemble/peer"
 )
 
 // Messages to the parent.

@@ -11,7 +11,7 @@ import (
 	"encoding/hex"
 	"errors"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 )
 
 // Alerts of TLS that say why a certificate is refused (RFC 8446, section 6).

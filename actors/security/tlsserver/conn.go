@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/wire"
 )
 

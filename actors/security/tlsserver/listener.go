@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/telemetry/disconnects"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
 )
 

@@ -20,9 +20,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/wait"
+	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
-	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
 	"troupe/actors/telemetry/requesttrace"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
 	"troupe/actors/telemetry/event"

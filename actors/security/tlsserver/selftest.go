@@ -9,7 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/revocation"
 	"troupe/actors/security/tlsstore"
 )
 

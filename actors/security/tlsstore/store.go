@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"troupe/actors/security/keystore"
-	"troupe/actors/security/revocation"
+	"troupe/actors/internal/security/keystore"
+	"troupe/actors/internal/security/revocation"
 	"troupe/wire/properties"
 )
 

@@ -122,7 +122,7 @@ var layers = []string{"sys", "inject", "protoactor", "supervise", "state", "tele
 // TestArch_LayersImportOnlyLowerLayers also checks that each layer has a doc.go.
 func TestArch_LayersImportOnlyLowerLayers(t *testing.T) {
 	floor := func(path string) int {
-		room, _, _ := strings.Cut(strings.TrimPrefix(path, "troupe/actors/"), "/")
+		room, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(path, "troupe/actors/"), "internal/"), "/")
 		return slices.Index(layers, room)
 	}
 	all, documented := module(t), 0
@@ -196,6 +196,7 @@ func TestArch_BinaryHasNoTestCode(t *testing.T) {
 // pure reports whether a package must be free of side effects.
 func pure(p *pkg) bool {
 	return p.top() == "cluster" || decidesOnSignals(p) || strings.HasPrefix(p.ImportPath, "troupe/actors/data/tree/") ||
+		strings.HasPrefix(p.ImportPath, "troupe/actors/internal/data/tree/") ||
 		p.ImportPath == "troupe/actors/clientconn/session/connection" || p.ImportPath == "troupe/actors/security/authn" ||
 		p.ImportPath == "troupe/actors/security/grants"
 }

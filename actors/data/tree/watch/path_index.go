@@ -1,6 +1,6 @@
 package watch
 
-import "troupe/actors/data/tree/slab"
+import "troupe/actors/internal/data/tree/slab"
 
 // pathIndex holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
 type pathIndex struct {

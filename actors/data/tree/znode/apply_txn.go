@@ -1,7 +1,7 @@
 package znode
 
 import (
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )

@@ -3,7 +3,7 @@ package znode
 import (
 	"math"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 	"troupe/wire"
 	"troupe/wire/schema"
 )

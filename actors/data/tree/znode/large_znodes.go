@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 )
 
 // Percentages of jute.maxbuffer from which a znode is listed, and from which the server warns of it.

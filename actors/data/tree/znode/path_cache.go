@@ -3,7 +3,7 @@ package znode
 import (
 	"hash/maphash"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 )
 
 const (

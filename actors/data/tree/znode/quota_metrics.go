@@ -3,7 +3,7 @@ package znode
 import (
 	"strings"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 )
 
 // Quota holds the limits and usage of a namespace, which is a top-level znode with its descendants. -1 means no limit.

@@ -3,7 +3,7 @@ package znode
 import (
 	"strings"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 	"troupe/wire/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"troupe/actors/data/tree/slab"
+	"troupe/actors/internal/data/tree/slab"
 )
 
 // SubtreeSize is the number of znodes in a subtree, with its root, and the length of their data.
