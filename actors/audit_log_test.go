@@ -10,7 +10,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestAuditLog_MarksWhereTheTreeWasReloaded(t *testing.T) {

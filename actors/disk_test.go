@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence"
 	"troupe/persistence/faultfs"
 	"troupe/wire"

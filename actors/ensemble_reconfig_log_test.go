@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/wire"

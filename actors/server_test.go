@@ -15,7 +15,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/metrics"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

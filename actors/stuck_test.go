@@ -15,7 +15,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/actors/inject"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -12,7 +12,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/inject"
 	"troupe/actors/internal/data/tree"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

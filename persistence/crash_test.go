@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/durable"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"

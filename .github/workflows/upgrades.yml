@@ -22,7 +22,7 @@ on:
       - actors/ensemble/members/**
       - actors/ensemble/logreplay/**
       - cmd/troupe/internal/data/backup/**
-      - bench/servers/servertest/earlier_releases.go
+      - bench/tests/servertest/earlier_releases.go
       - "**/*upgrade*_test.go"
       - "**/*_compat_test.go"
       - "**/rollback_test.go"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/chaos/service"
 	"troupe/bench/checks"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/service"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/chaos/service"
 	"troupe/bench/checks"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/service"
 )
 
 // reportOf returns the report of a command that has connected and met a fault, on an ensemble that has not failed.

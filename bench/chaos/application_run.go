@@ -8,11 +8,11 @@ import (
 	"os/exec"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/chaos/service"
-	"troupe/bench/clients/history"
-	"troupe/bench/report"
-	"troupe/bench/servers/mesh"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/service"
 	"troupe/wire/ctxtime"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/chaos/application"
+	"troupe/bench/internal/application"
 	"troupe/wire/ctxtime"
 )
 

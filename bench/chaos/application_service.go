@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/chaos/service"
 	"troupe/bench/checks"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/service"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 	"troupe/wire/client"
 )

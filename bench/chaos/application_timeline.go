@@ -9,8 +9,8 @@ import (
 
 	g "maragu.dev/gomponents"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/chart"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/chart"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/bench/chaos/application"
-	"troupe/bench/servers/mesh"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/mesh"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 )

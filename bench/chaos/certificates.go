@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"troupe/actors/security/certgen"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/mesh"
 	"troupe/persistence/durable"
 )
 

@@ -6,10 +6,10 @@ import (
 	"math"
 	"time"
 
-	"troupe/bench/chart"
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
-	"troupe/bench/report"
+	"troupe/bench/internal/chart"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/report"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers/lan"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/bench/chart"
 	"troupe/bench/checks"
-	"troupe/bench/report"
+	"troupe/bench/internal/chart"
+	"troupe/bench/internal/report"
 )
 
 // runReport is the report of one run of any workload.

@@ -11,9 +11,9 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/telemetry/version"
-	"troupe/bench/chaos/application"
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/application"
+	"troupe/bench/internal/history"
 )
 
 func render(t *testing.T, write func(io.Writer) error) string {

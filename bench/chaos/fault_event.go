@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )

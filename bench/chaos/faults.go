@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/bench/internal/volume"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/volume"
 )
 
 // Fault is the name of a fault.

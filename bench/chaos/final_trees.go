@@ -11,8 +11,8 @@ import (
 
 	"troupe/bench/checks"
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
-	"troupe/bench/report"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -12,7 +12,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/bench/zktest"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/mesh"
 )
 
 // injector injects the one or two concurrent faults of a step in the fault plan, and repairs them. Servers are numbered

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"syscall"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 )
 
 // ProcedureFault is a fault that hits while an operator performs a procedure. It spares stopped servers.

@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 
 	"troupe/bench/checks"
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 )
 
 // listEntry is a fault or a check in the output of --list.

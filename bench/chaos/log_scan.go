@@ -7,8 +7,8 @@ import (
 	"os"
 	"regexp"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/mesh"
 )
 
 // BugPattern matches log lines that indicate a bug in the server. Other actor panics may be caused by an injected

@@ -3,8 +3,8 @@ package chaos
 import (
 	"context"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 )
 
 // ProductionRunner is like Run for the workload "production". Package production implements it, and imports this one.

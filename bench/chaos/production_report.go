@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/chart"
 	"troupe/bench/checks"
+	"troupe/bench/internal/chart"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/checks"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 )
 
 // The znodes of the workload "recipes". They are outside history.Root, because the workload "production" uses both.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"troupe/bench/checks"
-	"troupe/bench/report"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 	"troupe/wire/recipe"
 )
 

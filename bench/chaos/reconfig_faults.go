@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 	"troupe/wire/client"
 )

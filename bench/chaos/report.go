@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/chart"
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
-	"troupe/bench/report"
+	"troupe/bench/internal/chart"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/report"
 )
 
 // Report holds the results of a chaos run.

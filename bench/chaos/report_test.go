@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 func TestPlan_IsDeterministicPerSeed(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
-	"troupe/bench/clients/library"
-	"troupe/bench/report"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/library"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 )
 
 // cooldown is how long the load continues after the last fault.

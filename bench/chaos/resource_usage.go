@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"troupe/bench/clients/history"
-	"troupe/bench/report"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 )
 
 // ResourceSample records the servers' resource usage at a moment between two faults.

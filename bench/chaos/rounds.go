@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 )
 
 // ErrNotPassed is the command's error after any verdict but PASSED. It must not be printed, so that the verdict stays the last line.

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/mesh"
 )
 
 // Options configure a chaos run.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"text/tabwriter"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 )
 
 // RunComparison compares several runs, with one target or more.

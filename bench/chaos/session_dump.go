@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/bench/chaos/application"
+	"troupe/bench/internal/application"
 	"troupe/wire/probe"
 )
 

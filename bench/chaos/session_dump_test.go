@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/chaos/application"
+	"troupe/bench/internal/application"
 )
 
 func TestDumpExpecting_FindsASessionThatOneListSkips(t *testing.T) {

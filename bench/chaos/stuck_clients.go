@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/library"
 	"troupe/bench/servers"
 	"troupe/wire"
 	"troupe/wire/client"

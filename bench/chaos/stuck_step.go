@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/library"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/volume"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/volume"
 )
 
 const (

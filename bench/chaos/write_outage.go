@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // writeOutage returns the longest time without an acknowledged write that overlaps the fault or its recovery.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // cleanupOutcomes returns the outcome of each cleanup delete (history.CleanupDelete) by its path: Done, Refused if there was

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // This file exports a run's history as EDN for Jepsen's checkers: the list-append transactions for Elle, and the

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 
 	"github.com/anishathalye/porcupine"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // addJournal extends the fixture with a session that gives up on requests 2 to 4, and finds that only 2 was applied.

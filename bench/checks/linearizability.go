@@ -10,7 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // checkTimeout limits the search for a linearization of one object's operations.

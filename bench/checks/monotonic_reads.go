@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 )
 

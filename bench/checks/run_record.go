@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // RunRecord is everything that a chaos run has recorded: the input of the checks.

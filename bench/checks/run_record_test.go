@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"troupe/bench/clients"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 
 	"github.com/anishathalye/porcupine"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 func TestSessionLifetimes_OnlyALocalSessionMayExpireEarly(t *testing.T) {

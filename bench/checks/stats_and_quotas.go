@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 	"troupe/wire"
 )
 

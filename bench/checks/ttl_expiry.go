@@ -3,7 +3,7 @@ package checks
 import (
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // ExpiryGracePeriod is how long a TTL znode or container may outlive its expiry while all servers serve.

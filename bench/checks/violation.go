@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
 )
 
 // Violation describes one failure of a check.

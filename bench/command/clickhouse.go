@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
+	"troupe/bench/internal/load"
 )
 
 const clickHouseLong = `Measure the loads of ClickHouse: the ten shapes of its stress test for Keeper, and

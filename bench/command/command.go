@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
-	"troupe/bench/runner"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/runner"
+	"troupe/bench/internal/sweep"
 )
 
 const benchHelp = `Measure servers of the ZooKeeper protocol side by side.

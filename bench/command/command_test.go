@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/sweep"
 	"troupe/wire/client"
 )
 

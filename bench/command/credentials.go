@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
 	"troupe/wire/client"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/failover"
+	"troupe/bench/internal/failover"
 )
 
 const failoverLong = `Measure the write outage when a server of an ensemble fails.

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 )
 
 // byteSize is a flag such as 64MiB.

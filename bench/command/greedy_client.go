@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/report"
-	"troupe/bench/scenario/greedy"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/scenario/greedy"
 )
 
 // newGreedy returns the hidden command that runs one client application which sends requests as fast as it can. The

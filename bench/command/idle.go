@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
+	"troupe/bench/internal/load"
 )
 
 const idleHelp = `Measure the CPU time and the new connections of ensembles without clients.

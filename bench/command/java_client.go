@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/javaclient"
+	"troupe/bench/internal/javaclient"
 )
 
 const javaClientLong = `Measure ZooKeeper's Java client on the followers of three servers: one synchronous

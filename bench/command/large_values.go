@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
+	"troupe/bench/internal/load"
 )
 
 const largeValuesHelp = `Measure how fast large values are overwritten, and how many bytes reach the disk.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/locks"
+	"troupe/bench/internal/locks"
 )
 
 const locksLong = `Measure the lock of 'troupe lock' and of the Go package, with queues of several lengths.

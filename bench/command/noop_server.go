@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
-	"troupe/bench/load/ceiling"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/load/ceiling"
 )
 
 // newCeiling is the hidden command that runs the no-op baseline server (package ceiling). "troupe bench" starts it as a

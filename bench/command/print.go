@@ -3,7 +3,7 @@ package command
 import (
 	"io"
 
-	"troupe/bench/report"
+	"troupe/bench/internal/report"
 )
 
 // print writes JSON if that is asked for, and otherwise Markdown to a file or a pipe. A terminal gets the warnings, and

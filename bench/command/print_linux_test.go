@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/report"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/sweep"
 )
 
 func openTerminal() (user, program *os.File, err error) {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/report"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/sweep"
 )
 
 const reportHelp = `Combine the results of sweeps, such as one for each size of a real ensemble.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/scenario"
+	"troupe/bench/internal/scenario"
 )
 
 const scenarioLong = `Measure what a steady load does not show, on troupe and Apache ZooKeeper.

@@ -3,7 +3,7 @@ package command
 import (
 	"github.com/spf13/cobra"
 
-	"troupe/bench/scenario/swarm"
+	"troupe/bench/internal/scenario/swarm"
 )
 
 // newSwarm returns the hidden command that runs thousands of sessions. The large-scale scenarios, such as "storm",

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/bench/load"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/sweep"
 )
 
 const sweepHelp = `Measure throughput for several ensemble sizes and shares of reads.

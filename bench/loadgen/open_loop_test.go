@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/load/ceiling"
+	"troupe/bench/internal/load/ceiling"
 	"troupe/wire"
 	"troupe/wire/client"
 )

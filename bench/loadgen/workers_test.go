@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func fakeEnsemble(t *testing.T) EnsembleSpec {

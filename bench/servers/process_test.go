@@ -22,7 +22,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // waitTimeout is the timeout of every wait in these tests.

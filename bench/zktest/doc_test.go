@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/actortest/testcache"
 	"troupe/actors/telemetry/version"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestDoc_EveryExampleLineAppearsInATest: each line of code in the package's documentation is in a test.

@@ -28,7 +28,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/security/sasl"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // sourcePackage is what Trivy looks up in Debian's advisories.

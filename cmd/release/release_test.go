@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var made struct {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"

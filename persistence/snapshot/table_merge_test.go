@@ -10,7 +10,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb/util"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/disktest"
 	"troupe/persistence/internal/ldb"

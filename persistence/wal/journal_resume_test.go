@@ -8,7 +8,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"

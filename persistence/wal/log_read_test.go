@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/persistence/faultfs"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"

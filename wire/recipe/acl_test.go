@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/recipe"

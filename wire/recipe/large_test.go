@@ -9,7 +9,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/bench/zktest"
 	"troupe/wire"
 	"troupe/wire/recipe"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/bench/zktest"
 	"troupe/wire/recipe"
 )

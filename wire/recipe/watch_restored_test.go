@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/recipe"

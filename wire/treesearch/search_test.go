@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/treesearch"

@@ -3,7 +3,7 @@
 //
 //	mutate -since v1.2.3 cluster >survivors       # the lines that have changed
 //	mutate -n 40 persistence/wal                  # a sample
-//	mutate -only survivors -tests ./bench/sim cluster
+//	mutate -only survivors -tests ./bench/tests/sim cluster
 //
 // Gremlins only replaces operators, while most of our bugs are a forgotten condition or assignment. It also compiles each
 // mutant. Here all mutants of a package are compiled into one test binary, and a variable selects one (mutant schemata).

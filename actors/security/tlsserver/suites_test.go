@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func openWithSuites(t *testing.T, suites ...uint16) *port {

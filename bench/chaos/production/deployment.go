@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"troupe/bench/chaos"
-	"troupe/bench/clients/history"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/mesh"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -12,8 +12,8 @@ import (
 
 	"troupe/bench/chaos"
 	"troupe/bench/clients"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 	"troupe/wire"
 	"troupe/wire/client"
 )

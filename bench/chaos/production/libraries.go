@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"troupe/bench/chaos"
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/library"
 )
 
 // installLibraries prepares the clients of the libraries that this machine has, and notes why the others are left out.

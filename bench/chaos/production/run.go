@@ -11,10 +11,10 @@ import (
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/chaos"
 	"troupe/bench/checks"
-	"troupe/bench/clients/library"
-	"troupe/bench/report"
+	"troupe/bench/internal/library"
+	"troupe/bench/internal/mesh"
+	"troupe/bench/internal/report"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 	"troupe/wire"
 )
 

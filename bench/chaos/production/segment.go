@@ -12,8 +12,8 @@ import (
 
 	"troupe/bench/chaos"
 	"troupe/bench/checks"
-	"troupe/bench/clients/history"
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/history"
+	"troupe/bench/internal/library"
 	"troupe/wire/client"
 	"troupe/wire/recipe"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
 )
 
 // transport names the way in which a ZooKeeper target has served its clients.

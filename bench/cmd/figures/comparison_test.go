@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"troupe/bench/load"
+	"troupe/bench/internal/load"
 )
 
 func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T) {

@@ -3,8 +3,8 @@ package main
 import (
 	"fmt"
 
-	"troupe/bench/failover"
-	"troupe/bench/report"
+	"troupe/bench/internal/failover"
+	"troupe/bench/internal/report"
 )
 
 func outage(t *failover.TargetSamples) report.Spread {

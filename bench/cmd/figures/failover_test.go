@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/failover"
-	"troupe/bench/load"
-	"troupe/bench/report"
+	"troupe/bench/internal/failover"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
 )
 
 func TestFailoverTables_AddUpTheRunsAndTakeTheLessDisturbedZooKeeper(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/load"
-	"troupe/bench/report"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
 )
 
 const (

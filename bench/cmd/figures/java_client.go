@@ -1,8 +1,8 @@
 package main
 
 import (
-	"troupe/bench/javaclient"
-	"troupe/bench/report"
+	"troupe/bench/internal/javaclient"
+	"troupe/bench/internal/report"
 )
 
 func writeJavaClient(b *report.Document, r *javaclient.Report) {

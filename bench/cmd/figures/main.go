@@ -21,9 +21,9 @@ import (
 	"slices"
 	"syscall"
 
-	"troupe/bench/report"
-	"troupe/bench/runner"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/runner"
+	"troupe/bench/tests/servertest"
 )
 
 type options struct {

@@ -12,10 +12,10 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"troupe/bench/chart"
-	"troupe/bench/load"
-	"troupe/bench/report"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/chart"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/sweep"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/bench/report"
-	"troupe/bench/runner"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/runner"
 )
 
 // part is one benchmark. Its name is also that of its result file, and of its place in the manual.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
 )
 
 // headlines write the rows of the README's table, each from the results of the part with its name.

@@ -9,10 +9,10 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
-	"troupe/bench/scenario"
-	"troupe/bench/sweep"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/scenario"
+	"troupe/bench/internal/sweep"
 )
 
 func runs(n int) string { return english.Plural(n, "run", "") }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strings"
 
-	"troupe/bench/load"
-	"troupe/bench/report"
-	"troupe/bench/runner"
+	"troupe/bench/internal/load"
+	"troupe/bench/internal/report"
+	"troupe/bench/internal/runner"
 )
 
 // splitByTLS divides the results of one run into those of the plaintext targets and those of the TLS targets. The second

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestMain(m *testing.M) {

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/sys/thread"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // unavailable is why this machine does not allow a private network; nil if it does.

@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/library"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var seeds = flag.Int("seeds", 0, "run all programs at the default flags with this many seeds, instead of a few briefly")

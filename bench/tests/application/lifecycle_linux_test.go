@@ -14,8 +14,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
-	"troupe/bench/clients/library"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/internal/library"
+	"troupe/bench/tests/servertest"
 )
 
 // service connects, and prints the states that kazoo has reported until it has reconnected.

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/clients/library"
+	"troupe/bench/internal/library"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var realServices = flag.Bool("services", false, "run Patroni, Kafka, Dubbo, Curator and the services that take minutes")

@@ -186,7 +186,7 @@ func TestArch_OnlyPersistenceImportsLevelDB(t *testing.T) {
 // the injectable clock.
 func TestArch_BinaryHasNoTestCode(t *testing.T) {
 	all := module(t)
-	for _, of := range []string{"testing", "troupe/bench/sim", "troupe/actors/actortest", "troupe/bench/servers/servertest", "troupe/bench/servers/disk"} {
+	for _, of := range []string{"testing", "troupe/bench/tests/sim", "troupe/actors/actortest", "troupe/bench/tests/servertest", "troupe/bench/tests/internal/disk"} {
 		if all[of] == nil || slices.Contains(all["troupe/cmd/troupe"].Deps, of) {
 			t.Errorf("the test-only package %s is linked into the binary, or no longer exists", of)
 		}

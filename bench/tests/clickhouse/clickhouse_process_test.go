@@ -19,7 +19,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const engineVersion = servertest.ClickHouseVersion

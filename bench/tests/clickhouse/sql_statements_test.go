@@ -13,7 +13,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // requestCountSQL is a list of SQL statements that take about 4,900 requests on a plain ZooKeeper.

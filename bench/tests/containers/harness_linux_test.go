@@ -20,7 +20,7 @@ import (
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/checks/replay"
 	"troupe/bench/clients"
+	"troupe/bench/tests/internal/replay"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const plainKills = 6

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/checks/replay"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
+	"troupe/bench/tests/internal/replay"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -8,8 +8,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"troupe/bench/checks/replay"
 	"troupe/bench/clients"
+	"troupe/bench/tests/internal/replay"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // corruptLastWrite flips a bit near the end of the newest journal of a log that has no segments.

@@ -15,7 +15,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

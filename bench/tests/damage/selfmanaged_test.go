@@ -15,7 +15,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // newSelfManaged starts three servers that find each other by ensemble.servers.

@@ -17,7 +17,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }

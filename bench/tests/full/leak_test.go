@@ -12,7 +12,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -16,7 +16,7 @@ import (
 
 	"troupe/actors/actortest/clienttest"
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

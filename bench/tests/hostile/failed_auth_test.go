@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"troupe/actors/security/certtest"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

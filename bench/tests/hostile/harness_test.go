@@ -23,7 +23,7 @@ import (
 	"troupe/actors/sys/proc"
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 )
 

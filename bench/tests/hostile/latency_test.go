@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const measurementPairs = 3 // number of pairs of measurements

@@ -14,7 +14,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // preface is the start of a link's connection.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/security/certtest"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestAbandonedTLSHandshakes_DoNotAffectOtherClients checks that unfinished TLS handshakes do not slow down established clients on the same port.

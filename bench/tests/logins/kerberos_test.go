@@ -17,7 +17,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // testKDC is a private Kerberos KDC.

@@ -12,7 +12,7 @@ import (
 
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 )
 

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

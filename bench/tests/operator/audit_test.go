@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/state"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestAudit_RecordsRestoreAndLeadershipTransfer: the audit log records the user and the address of each restore and

@@ -15,7 +15,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // browser is a headless Chromium with one page, driven by the DevTools protocol.

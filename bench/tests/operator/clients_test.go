@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/state"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/state"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

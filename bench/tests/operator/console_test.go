@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

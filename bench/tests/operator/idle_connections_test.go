@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // With quorum TLS, each connection costs a handshake, and their number grows with the square of the ensemble's size.

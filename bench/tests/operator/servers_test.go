@@ -27,7 +27,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"

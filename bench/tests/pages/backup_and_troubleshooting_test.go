@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // wantInOrder checks that the output has all of these texts, in their order.

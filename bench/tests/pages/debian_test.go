@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // makeRoot installs this machine's release of Debian in the directory $1, from the mirror that apt uses. The copies of that root

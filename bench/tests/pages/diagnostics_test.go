@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestDiagnostics_DocumentedCommandsWorkUnderLoad(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/sys/thread"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/sys/thread"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // oldEnsemble describes an Apache ZooKeeper ensemble that Debian's service runs.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var allMigrations = flag.Bool("pages.migrations", false, "run all in-place migrations, which takes minutes")

@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestRecipes_NginxStepsWorkOnStockDebian(t *testing.T) {

@@ -5,7 +5,7 @@ package pages
 import (
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // The sandbox has a network of its own, so its server can have the default port.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // The test starts from a server of the earliest release that was installed without the package.

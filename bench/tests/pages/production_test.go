@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // inSite begins a script on the administrator's machine.

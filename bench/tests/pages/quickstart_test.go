@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // inBash runs commands as a user's terminal would. Unlike sh, bash lists its jobs in a command substitution.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // localServer starts the server that the pages Concepts and Recipes assume, and defines the shell function await.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // cliOnAll returns a script that runs "troupe cli" against every server. It fails unless all succeed or, if accepted is

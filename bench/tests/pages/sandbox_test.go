@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestMain(m *testing.M) {

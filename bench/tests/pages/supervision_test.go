@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // 'troupe lock' fails if it loses its session, and that ends the script.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestTroubleshooting_DocumentedCommandsAnswerADevelopersQuestions(t *testing.T) {

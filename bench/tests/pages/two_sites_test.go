@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // The primary site is lost with its disks intact. After the fail-back, and after one more planned move, the serving site

@@ -14,8 +14,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/disk"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/internal/disk"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

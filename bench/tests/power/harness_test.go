@@ -21,8 +21,8 @@ import (
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/disk"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/internal/disk"
+	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/disk"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/internal/disk"
+	"troupe/bench/tests/servertest"
 )
 
 // TestHungMount_IdleFollowerIsUnhealthyAndStillMonitored: on a hung network mount, stat blocks before any write does.

@@ -10,8 +10,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
-	"troupe/bench/servers/disk"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/internal/disk"
+	"troupe/bench/tests/servertest"
 )
 
 // checkpoint matches the recorded disk operation that makes a checkpoint durable.

@@ -21,7 +21,7 @@ import (
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var frugal = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}

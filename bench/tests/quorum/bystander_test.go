@@ -12,7 +12,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // twoEnsembles plans six servers with one quorum secret: production (0 to 2) and staging (3 to 5). It returns the

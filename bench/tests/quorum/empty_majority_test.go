@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // loseLastWrite has servers 1 and 2 come back from copies that precede the last write, and serve. Server 0, which has that

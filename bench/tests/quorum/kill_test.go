@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestKill_MinorityUnderLoadLosesNoWrite kills and restarts leaders and followers, as many at once as the ensemble

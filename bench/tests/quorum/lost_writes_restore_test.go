@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

@@ -13,9 +13,9 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestMyID_InvalidFileFailsStartup: a server with a missing or invalid myid exits at once with a clear error.

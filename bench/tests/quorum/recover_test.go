@@ -13,9 +13,9 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/checks"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/health"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // backup takes a backup at the first server, and returns its directory.

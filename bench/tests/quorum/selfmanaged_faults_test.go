@@ -18,7 +18,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // These tests cover what happens to ensembles in containers: arbitrary start and stop orders, stale DNS, and volumes

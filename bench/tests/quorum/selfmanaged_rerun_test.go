@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // expect runs a command on a server's zoo.cfg, and checks its outcome.

@@ -14,7 +14,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestSelfManaged_BootstrapsOnceAllServersAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.

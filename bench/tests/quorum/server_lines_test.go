@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
 	"troupe/cluster/health"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

@@ -16,10 +16,10 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // grown returns an ensemble that has grown from one server to three, and a volume snapshot taken while the first server

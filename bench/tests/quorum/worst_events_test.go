@@ -12,9 +12,9 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/internal/mesh"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/mesh"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // awaitCommand waits until a command on a server's zoo.cfg prints a text, whatever its exit status.

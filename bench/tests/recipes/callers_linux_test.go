@@ -16,8 +16,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 )
 
 // endOfRecording is the signal that ends recordingJob. A wrapper forwards signals in order, so a second copy of an earlier

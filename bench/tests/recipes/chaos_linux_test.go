@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // chaos runs "troupe chaos --workload recipes", and returns its output.

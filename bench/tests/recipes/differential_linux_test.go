@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 )
 
 // corpusProgram is a program that must behave alike when run directly, under flock(1), and under lock and register.

@@ -20,7 +20,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 	"troupe/wire/recipe"
 )

@@ -14,8 +14,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire/client"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 )
 
 // serverWithConfig starts a server whose znode /config has the value "new".

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 var runPlanted = flag.Bool("planted", false, "check that troupe chaos finds the bugs that are planted in package recipe")

@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // onBothProducts runs a test on Troupe and on Apache ZooKeeper. The test starts the server, with the given system properties.

@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 func TestCommands_WorkWithTLSAuthenticationAndChroot(t *testing.T) {

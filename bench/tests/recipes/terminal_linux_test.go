@@ -20,8 +20,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 )
 
 // terminal is a pseudo terminal with a program in it.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestExamples_RunAgainstServer runs the manual's example programs for 'troupe test-server' verbatim.

@@ -8,7 +8,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestFailover_ClientsSurviveLossOfLeaderAndFollower kills the leader, and then a follower with clients, while all

@@ -11,7 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // A client that loses its connection resumes its session, with its ephemerals, watches and credentials, and gets the

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // recipeJars hold the recipes that come with the Java client.

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // python is Debian's interpreter. Another Python in PATH would not find Debian's kazoo package.

@@ -24,7 +24,7 @@ import (
 	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/require"
 	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // A driver is a process that uses one client library. Its last arguments are an address and a session timeout in

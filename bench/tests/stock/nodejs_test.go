@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // The npm client: pure JavaScript, so that nothing has to be compiled.

@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // growing is an ensemble that starts as one server, and that clients grow with reconfig requests.

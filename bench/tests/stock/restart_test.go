@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // survivor is a client that holds an ephemeral node /restart/NAME-eph and watches the data and the

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // deployment is the deployment under test: standalone or ensemble.

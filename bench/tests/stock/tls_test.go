@@ -17,7 +17,7 @@ import (
 
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // tlsFixture is a server with a TLS-only client port, and the key stores of several clients.

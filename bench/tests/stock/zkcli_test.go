@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 const zkCli = "/usr/share/zookeeper/bin/zkCli.sh"

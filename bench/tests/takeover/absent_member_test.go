@@ -16,7 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )

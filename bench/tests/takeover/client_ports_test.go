@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
 

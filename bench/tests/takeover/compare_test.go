@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestCompare_ImportedTreeEqualsSource: 'troupe compare' finds no difference between ZooKeeper's data and the imported

@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestNewServer_CannotExhaustTheOldLeadersHeap: with a large jute.maxbuffer, ZooKeeper allocates whatever it takes for the

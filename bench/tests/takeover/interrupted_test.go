@@ -16,7 +16,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // TestTakeover_ReportsCorrectOutcomeAfterSIGINT sends SIGINT at different moments. The command's message must be

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // A command talks to its server through files. The test leaves them as a crash of both would at each step, and runs the

@@ -19,7 +19,7 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/actors/state"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	learner "troupe/cluster/apache"
 	"troupe/wire/client"
 )

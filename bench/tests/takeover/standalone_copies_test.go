@@ -12,7 +12,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // runStandalone lets a standalone ZooKeeper create znodes on a server's machine.

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // runVariable passes a run to the process that performs it. Each seed needs a network, and so a process, of its own.

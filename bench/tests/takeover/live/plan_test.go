@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // fault is what goes wrong during the cutover.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"troupe/bench/loadgen"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/bench/zktest"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/wire"

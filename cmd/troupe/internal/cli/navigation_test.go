@@ -11,8 +11,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 )
 

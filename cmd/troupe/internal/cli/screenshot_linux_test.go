@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest"
+	"troupe/bench/tests/servertest/inmemory"
 )
 
 // TestPicture_RendersShellScreenshotForTheManual renders a shell session as an SVG for the manual, if TROUPE_PICTURES names a directory.

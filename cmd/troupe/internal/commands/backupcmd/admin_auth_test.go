@@ -17,7 +17,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/cmdutil/target"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"

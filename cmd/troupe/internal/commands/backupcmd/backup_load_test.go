@@ -16,7 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )

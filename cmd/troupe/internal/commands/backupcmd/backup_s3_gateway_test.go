@@ -15,8 +15,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/s3test"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/s3test"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )

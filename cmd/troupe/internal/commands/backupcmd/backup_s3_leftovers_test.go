@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/s3test"
+	"troupe/bench/tests/s3test"
 	"troupe/cmd/troupe/internal/data/backup"
 )
 

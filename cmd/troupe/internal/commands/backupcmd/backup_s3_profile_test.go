@@ -18,7 +18,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers/s3test"
+	"troupe/bench/tests/s3test"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )

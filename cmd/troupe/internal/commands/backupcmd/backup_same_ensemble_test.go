@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )

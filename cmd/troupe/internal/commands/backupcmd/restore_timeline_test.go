@@ -12,8 +12,8 @@ import (
 
 	"troupe/bench/servers"
 	"troupe/bench/servers/alarms"
-	"troupe/bench/servers/s3test"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/s3test"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/cmd/troupe/internal/data/backup"
 	"troupe/wire"

@@ -16,7 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/events"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/data/history"
 )
 

@@ -19,7 +19,7 @@ import (
 	"troupe/actors/admin/faultsocket"
 	"troupe/actors/supervise"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire/client"
 )

@@ -19,7 +19,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/cmdutil/remote"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 )

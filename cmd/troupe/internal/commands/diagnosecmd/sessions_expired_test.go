@@ -14,7 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/telemetry/expiries"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 )

@@ -12,7 +12,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/cmd/troupe/internal/cmdutil/remote"

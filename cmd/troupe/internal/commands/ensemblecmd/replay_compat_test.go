@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"troupe/actors/telemetry/version"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/schema"
 )

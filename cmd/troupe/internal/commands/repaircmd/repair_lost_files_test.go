@@ -17,7 +17,7 @@ import (
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 )
 
 // packaged is the earliest released commit with a Debian package.

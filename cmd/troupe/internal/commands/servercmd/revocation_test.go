@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/sasl"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire/client"
 )

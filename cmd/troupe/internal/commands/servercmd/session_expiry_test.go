@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/sys/proc"
 	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
+	"troupe/bench/tests/servertest"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"troupe/bench/loadgen"
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/cmd/troupe/internal/cmdutil/remote"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/bench/zktest"
 	"troupe/wire"
 	"troupe/wire/client"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/bench/servers/servertest/inmemory"
+	"troupe/bench/tests/servertest/inmemory"
 	"troupe/wire"
 	"troupe/wire/client"
 )
