@@ -9,6 +9,7 @@ import (
 	"troupe/persistence/metadata"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
+	"troupe/wire"
 )
 
 // Open opens or creates the server's snapshot and log, and reports what the log's recovery found. It refuses a
@@ -112,6 +113,11 @@ func OpenSnapshot(dir string, o Options) (*snapshot.Snapshot, error) {
 		s.OnCheckpoint = o.OnCheckpoint
 	}
 	return s, err
+}
+
+// OpenKeptCheckpoint is snapshot.OpenKept.
+func OpenKeptCheckpoint(snapshotDir string, z wire.Zxid, o Options) (*snapshot.Kept, error) {
+	return snapshot.OpenKept(snapshotDir, z, o.storage())
 }
 
 // SnapshotBytes returns the size of the snapshot's files, without opening it.

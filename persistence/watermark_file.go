@@ -18,6 +18,9 @@ const watermarkFile = "high-watermark"
 
 func (dd dataDirs) watermarkPath() string { return filepath.Join(dd.log, watermarkFile) }
 
+// Watermark returns the path of the high-watermark file beside the log.
+func (d Directories) Watermark() string { return filepath.Join(filepath.Dir(d.Log), watermarkFile) }
+
 // readWatermark returns the high watermark of generation p, or of any generation if p is 0. It returns nil, and no
 // error, if the file is missing, damaged or of a later version: that says nothing about the log.
 func (dd dataDirs) readWatermark(p generation) (*wal.Watermark, error) {

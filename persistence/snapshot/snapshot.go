@@ -145,24 +145,30 @@ func (s *Snapshot) LoadZeroCopy(node func(path, value []byte) error, session fun
 	defer s.db.EndOp()
 	live := int64(0)
 	err := s.forEach(func(key, value []byte) error {
-		switch key[0] {
-		case prefixNode:
+		if isStateKey(key) {
 			live += int64(len(key) + len(value))
-			return node(key[1:], value)
-		case prefixSession:
-			live += int64(len(key) + len(value))
-			id, err := ldb.DecodeUint(key[1:], 8)
-			if err != nil {
-				return diskerr.NewDamageError(s.db.Dir, fmt.Errorf("session key: %w", err))
-			}
-			return session(int64(id), value)
 		}
-		return nil
+		return visitEntry(s.db.Dir, key, value, node, session)
 	})
 	if err == nil {
 		s.garbage.setLiveBytes(live)
 	}
 	return err
+}
+
+// visitEntry passes a znode or a session to its callback, and ignores metadata.
+func visitEntry(dir string, key, value []byte, node func(path, value []byte) error, session func(id int64, value []byte) error) error {
+	switch key[0] {
+	case prefixNode:
+		return node(key[1:], value)
+	case prefixSession:
+		id, err := ldb.DecodeUint(key[1:], 8)
+		if err != nil {
+			return diskerr.NewDamageError(dir, fmt.Errorf("session key: %w", err))
+		}
+		return session(int64(id), value)
+	}
+	return nil
 }
 
 // closedEvery is the number of keys between two checks whether the snapshot is being closed.
@@ -176,15 +182,23 @@ func (s *Snapshot) forEach(fn func(key, value []byte) error) error {
 		return diskerr.WrapRead(s.db.Dir, err)
 	}
 	defer release()
-	m, err := ldb.NewTableMerge(s.db, levels)
+	m, err := ldb.NewTableMerge(s.db.Disk, levels)
 	defer m.Release()
+	if err != nil {
+		return diskerr.WrapRead(s.db.Dir, err)
+	}
+	return forEachLive(s.db.Dir, m, s.db.IsClosed, fn)
+}
+
+// forEachLive passes the latest value of each key that is not deleted to fn.
+func forEachLive(dir string, m *ldb.TableMerge, isClosed func() bool, fn func(key, value []byte) error) (err error) {
 	var key []byte
 	for n := 0; err == nil; n++ {
 		c := m.First()
 		if c == nil {
 			return nil
 		}
-		if n%closedEvery == 0 && s.db.IsClosed() {
+		if n%closedEvery == 0 && isClosed() {
 			return diskerr.ErrClosed
 		}
 		if !bytes.Equal(c.Key, key) { // otherwise this is an older value of the same key
@@ -197,7 +211,7 @@ func (s *Snapshot) forEach(fn func(key, value []byte) error) error {
 		}
 		err = m.Next()
 	}
-	return diskerr.WrapRead(s.db.Dir, err)
+	return diskerr.WrapRead(dir, err)
 }
 
 // Commit atomically and durably applies a checkpoint. After an error, the snapshot is at the old or the new zxid, and

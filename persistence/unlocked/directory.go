@@ -94,6 +94,22 @@ func (d *directory) read(fd storage.FileDesc) error {
 	return err
 }
 
+// version changes with each write to the database.
+func (d *directory) version() (v struct {
+	manifest storage.FileDesc
+	bytes    int64
+}) {
+	v.manifest = d.meta
+	for fd, c := range d.files {
+		if c.journal != nil {
+			v.bytes += c.journal.dataEnd
+		} else if fd == d.meta {
+			v.bytes += int64(len(c.bytes))
+		}
+	}
+	return v
+}
+
 // parse converts the name of one of LevelDB's files. ok is false if the name is not one.
 func parse(name string) (fd storage.FileDesc, ok bool) {
 	types := map[string]storage.FileType{".log": storage.TypeJournal, ".ldb": storage.TypeTable, ".tmp": storage.TypeTemp}

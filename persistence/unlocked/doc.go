@@ -7,5 +7,6 @@
 // The server may write meanwhile. Manifests are read into memory when a directory is opened. Journals only grow, and are
 // read in place up to where they ended then. Tables never change. If the server removes a file in between,
 // opening or reading fails as if the data were damaged. So try again a few times, each time with a new View,
-// before you report damage. A long read can lose that race every time, and needs a DetachableView.
+// before you report damage. A long read can lose that race every time, and needs a RetainedLog, which
+// holds the files.
 package unlocked

@@ -65,6 +65,27 @@ func (l *Log) TrimLimit(keepBytes int64) wire.Zxid {
 	return 0
 }
 
+// SegmentsBetween returns the number of segments that begin after a record in [from, to).
+func (l *Log) SegmentsBetween(from, to wire.Zxid) (n int) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, s := range l.segments.list[1:] {
+		if from <= s.predecessor.zxid && s.predecessor.zxid < to {
+			n++
+		}
+	}
+	return n
+}
+
+// IsInOldestSegmentAfterTrim reports whether Trim has removed all segments before that of the record at z, and that
+// segment is full.
+func (l *Log) IsInOldestSegmentAfterTrim(z wire.Zxid) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	list := l.segments.list
+	return l.lastTrimmed.index > 0 && len(list) > 2 && list[1].predecessor == l.lastTrimmed && z <= list[2].predecessor.zxid
+}
+
 // Trim removes the records before the given zxid, which must be committed, and frees their space. It may run
 // concurrently with Append. A segment is removed whole once none of its records is needed, which never blocks Append.
 // Records in the base database are deleted in steps, and Append waits for one step at most.

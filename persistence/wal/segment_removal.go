@@ -3,13 +3,15 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"troupe/persistence/durable"
 )
 
 func (l *Log) removeSegment(dir string) error {
 	if l.o.Files == nil {
-		removeJournals(dir)
+		l.removeJournals(dir)
 	}
 	err := l.files().RemoveAll(dir)
 	if err == nil {
@@ -19,6 +21,17 @@ func (l *Log) removeSegment(dir string) error {
 		return fmt.Errorf("cannot remove the log segment %s: %w", dir, err)
 	}
 	return nil
+}
+
+// removeJournals deletes the journals in a directory, and frees their space gradually. What it cannot delete is left to
+// RemoveAll, which reports the error.
+func (l *Log) removeJournals(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == ".log" {
+			_ = l.o.Deleted.RemoveGradually(filepath.Join(dir, e.Name()))
+		}
+	}
 }
 
 // removeSegments removes segments that are not part of the log any more, once their readers are done.

@@ -15,6 +15,7 @@ import (
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/held"
 )
 
 // Options configure how a database is opened. The zero value uses the operating system's files.
@@ -29,6 +30,8 @@ type Options struct {
 	NoSync bool
 	// FirstWriteError is the first write failure, shared by all databases of a log. It may be nil.
 	FirstWriteError *WriteFailure
+	// Deleted receives the deleted files that a reader still holds. It may be nil.
+	Deleted *held.Deleted
 	// OnLock is called once the directory is locked, and before LevelDB changes its files. It may be nil.
 	OnLock func(storage.Storage) error
 
@@ -130,7 +133,7 @@ func OpenStorage(dir string, o Options) (storage.Storage, error) {
 	if o.Open != nil {
 		return o.Open(dir)
 	}
-	return OpenFiles(dir)
+	return openFiles(dir, o.Deleted)
 }
 
 func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.Options) (err error) {

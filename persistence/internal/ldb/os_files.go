@@ -11,17 +11,21 @@ import (
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/held"
 )
 
 // osStorage is a LevelDB storage in a directory of the operating system.
 type osStorage struct {
 	storage.Storage
-	dir string
+	dir     string
+	deleted *held.Deleted
 }
 
 // OpenFiles opens dir as a storage and locks it. It is the default of Options.Open. If dir is
 // missing, OpenFiles creates it and syncs its entry.
-func OpenFiles(dir string) (storage.Storage, error) {
+func OpenFiles(dir string) (storage.Storage, error) { return openFiles(dir, nil) }
+
+func openFiles(dir string, deleted *held.Deleted) (storage.Storage, error) {
 	if err := durable.MakeDir(dir); err != nil {
 		return nil, err
 	}
@@ -29,7 +33,7 @@ func OpenFiles(dir string) (storage.Storage, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &osStorage{Storage: s, dir: dir}
+	f := &osStorage{Storage: s, dir: dir, deleted: deleted}
 	if err := f.removeHalfCreated(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -43,6 +47,14 @@ func (s *osStorage) Create(fd storage.FileDesc) (storage.Writer, error) {
 		return dataFile{file}, nil
 	}
 	return w, err
+}
+
+// Remove implements storage.Storage.
+func (s *osStorage) Remove(fd storage.FileDesc) error {
+	if fd.Type == storage.TypeTable && s.deleted.Remove(filepath.Join(s.dir, fd.String())) == nil {
+		return nil
+	}
+	return s.Storage.Remove(fd)
 }
 
 // Reopen implements Reopener.

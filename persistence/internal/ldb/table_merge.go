@@ -5,15 +5,16 @@ import (
 	"encoding/binary"
 
 	"github.com/syndtr/goleveldb/leveldb/iterator"
+	"github.com/syndtr/goleveldb/leveldb/storage"
 	"github.com/syndtr/goleveldb/leveldb/util"
 
 	"troupe/persistence/internal/diskerr"
 )
 
-// tableMerge is a k-way merge of LevelDB tables. It yields puts and deletes in key order, and for one key from newest to
+// TableMerge is a k-way merge of LevelDB tables. It yields puts and deletes in key order, and for one key from newest to
 // oldest.
-type tableMerge struct {
-	db      *DB
+type TableMerge struct {
+	files   storage.Storage
 	buffers *util.BufferPool
 	// heap is a binary min-heap of the table cursors, ordered by their next key.
 	heap []*tableCursor
@@ -31,8 +32,8 @@ type tableCursor struct {
 }
 
 // NewTableMerge returns a k-way merge over the tables that PinTables has listed.
-func NewTableMerge(d *DB, levels [][]tableFile) (*tableMerge, error) {
-	m := &tableMerge{db: d, buffers: util.NewBufferPool(tableBlock)}
+func NewTableMerge(files storage.Storage, levels [][]tableFile) (*TableMerge, error) {
+	m := &TableMerge{files: files, buffers: util.NewBufferPool(tableBlock)}
 	for level, tables := range levels {
 		if level > 0 {
 			if err := m.add(tables); err != nil {
@@ -57,7 +58,7 @@ func NewTableMerge(d *DB, levels [][]tableFile) (*tableMerge, error) {
 const tableBlock = 4<<10 + 5
 
 // add adds a run of non-overlapping tables to the merge, as one source.
-func (m *tableMerge) add(tables []tableFile) error {
+func (m *TableMerge) add(tables []tableFile) error {
 	c := &tableCursor{remainingTables: tables}
 	there, err := m.advance(c)
 	if there {
@@ -67,7 +68,7 @@ func (m *tableMerge) add(tables []tableFile) error {
 }
 
 // advance moves a table cursor to its next entry. It returns false at the end, and after an error.
-func (m *tableMerge) advance(c *tableCursor) (there bool, err error) {
+func (m *TableMerge) advance(c *tableCursor) (there bool, err error) {
 	for {
 		if c.It != nil {
 			if c.It.Next() {
@@ -83,7 +84,7 @@ func (m *tableMerge) advance(c *tableCursor) (there bool, err error) {
 		if len(c.remainingTables) == 0 {
 			return false, nil
 		}
-		c.It, err = m.db.openTable(c.remainingTables[0], m.buffers)
+		c.It, err = openTable(m.files, c.remainingTables[0], m.buffers)
 		if err != nil {
 			return false, err
 		}
@@ -111,7 +112,7 @@ func (c *tableCursor) before(o *tableCursor) bool {
 }
 
 // First returns the table cursor that has the merge's next entry, or nil at the end.
-func (m *tableMerge) First() *tableCursor {
+func (m *TableMerge) First() *tableCursor {
 	if len(m.heap) == 0 {
 		return nil
 	}
@@ -119,7 +120,7 @@ func (m *tableMerge) First() *tableCursor {
 }
 
 // Next advances the merge to its next entry.
-func (m *tableMerge) Next() error {
+func (m *TableMerge) Next() error {
 	there, err := m.advance(m.heap[0])
 	if err != nil {
 		return err
@@ -140,7 +141,7 @@ func (m *tableMerge) Next() error {
 }
 
 // siftDown sifts the source at index i down the heap.
-func (m *tableMerge) siftDown(i int) {
+func (m *TableMerge) siftDown(i int) {
 	for {
 		least := i
 		for c := 2*i + 1; c <= 2*i+2 && c < len(m.heap); c++ {
@@ -156,7 +157,7 @@ func (m *tableMerge) siftDown(i int) {
 	}
 }
 
-func (m *tableMerge) findSecond() {
+func (m *TableMerge) findSecond() {
 	switch {
 	case len(m.heap) < 2:
 		m.secondSmallest = nil
@@ -168,7 +169,7 @@ func (m *tableMerge) findSecond() {
 }
 
 // Release closes all tables.
-func (m *tableMerge) Release() {
+func (m *TableMerge) Release() {
 	for _, c := range m.heap {
 		if c.It != nil {
 			c.It.Release()

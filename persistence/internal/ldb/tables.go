@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/syndtr/goleveldb/leveldb/iterator"
+	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 	"github.com/syndtr/goleveldb/leveldb/table"
 	"github.com/syndtr/goleveldb/leveldb/util"
@@ -18,6 +19,10 @@ import (
 // tableFile identifies a live LevelDB table.
 type tableFile struct {
 	num, size int64
+}
+
+func (t tableFile) fileDesc() storage.FileDesc {
+	return storage.FileDesc{Type: storage.TypeTable, Num: t.num}
 }
 
 // PinTables lists the live tables of each level. On level 0 they may overlap; on other levels they are sorted by key.
@@ -58,13 +63,13 @@ func parseTables(list string) (levels [][]tableFile, err error) {
 }
 
 // openTable returns an iterator over all operations in a table. Releasing it closes the file.
-func (d *DB) openTable(t tableFile, buffers *util.BufferPool) (iterator.Iterator, error) {
-	fd := storage.FileDesc{Type: storage.TypeTable, Num: t.num}
-	file, err := d.Disk.Open(fd)
+func openTable(files storage.Storage, t tableFile, buffers *util.BufferPool) (iterator.Iterator, error) {
+	fd := t.fileDesc()
+	file, err := files.Open(fd)
 	if err != nil {
 		return nil, err
 	}
-	r, err := table.NewReader(&aheadReader{Reader: file}, t.size, fd, nil, buffers, d.options)
+	r, err := table.NewReader(&aheadReader{Reader: file}, t.size, fd, nil, buffers, &opt.Options{Strict: opt.DefaultStrict})
 	if err != nil {
 		_ = file.Close() // ignore the Close error in favor of the earlier one
 		return nil, err
