@@ -174,7 +174,7 @@ func New(credentials CredentialFlags) *cobra.Command {
 	f.bindLastFlags(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newScenario(), newLocks(), newClickHouse(),
-		newLargeValues(), newIdle(), newJavaClient(), newReport())
+		newLargeValues(), newIdle(), newJavaClient(), newWriters(), newReport())
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return report.Usage(err) })
 	markArgumentErrors(cmd)
 	return cmd

@@ -42,6 +42,8 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"now", "unknown command"},
 		{"failover --target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"failover --faults rain --dir " + t.TempDir(), `"rain"`},
+		{"writers --writers 4+ --dir " + t.TempDir(), "writers"},
+		{"writers --disks /a,/b --dir " + t.TempDir(), "disks"},
 		{"java-client --round-trip 0 --dir " + t.TempDir(), "round-trip"},
 		{"--target troupe-tls --dir " + t.TempDir(), "--servers 3"},
 		{"sweep --servers 0 --dir " + t.TempDir(), "servers"},

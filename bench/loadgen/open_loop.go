@@ -1,6 +1,7 @@
 package loadgen
 
 import (
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ type sendSchedule struct {
 
 	mu        sync.Mutex     // guards the fields below and the session's script
 	nextDue   time.Time      // when the first request that has not been sent was due
+	arrivals  []time.Time    // with Poisson arrivals, when each overdue request was due; it replaces nextDue
 	sent      int            // number of requests that have been sent
 	overdue   int            // number of requests that are due and not sent
 	idleSlots []*requestSlot // request slots that have no request in flight
@@ -44,7 +46,25 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 			requestsPerTick: 1, slots: outstanding})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
-	go c.runPacer(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })
+	go c.runPacer(start, func(k int, _ time.Time) time.Duration {
+		c.sessions[k%len(c.sessions)].tick()
+		return interval
+	})
+}
+
+// beginPoisson is beginPaced with exponentially distributed gaps, and a random session for each request.
+func (c *workers) beginPoisson(rate float64, outstanding int, rng *rand.Rand) {
+	for _, s := range c.sessions {
+		s.schedule(&sendSchedule{requestsPerTick: 1, slots: outstanding})
+	}
+	c.pacer = &pacer{done: make(chan struct{})}
+	go c.runPacer(time.Now(), func(_ int, due time.Time) time.Duration {
+		c.sessions[rng.IntN(len(c.sessions))].advance(func(p *sendSchedule) {
+			p.arrivals = append(p.arrivals, due)
+			p.overdue++
+		})
+		return time.Duration(rng.ExpFloat64() / rate * float64(time.Second))
+	})
 }
 
 // beginBursts starts a bursty load: at each interval, every session sends the given number of requests at once.
@@ -54,12 +74,13 @@ func (c *workers) beginBursts(interval time.Duration, requests int) {
 		s.schedule(&sendSchedule{nextDue: start, interval: interval, requestsPerTick: requests, slots: requests})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
-	go c.runPacer(start, interval, func(int) {
+	go c.runPacer(start, func(int, time.Time) time.Duration {
 		for _, s := range c.sessions {
 			for range requests {
 				s.tick()
 			}
 		}
+		return interval
 	})
 }
 
@@ -76,17 +97,17 @@ func newPacedSlot(s *session) *requestSlot {
 	return slot
 }
 
-// runPacer is the pacer's goroutine. It invokes the callback once per interval, passing the number of earlier calls,
-// until the pacer is stopped.
-func (c *workers) runPacer(start time.Time, interval time.Duration, due func(k int)) {
+// runPacer is the pacer's goroutine. Until the pacer is stopped, it calls onDue with the number of earlier calls and the
+// time at which this one was due. onDue returns how much later the next one is due.
+func (c *workers) runPacer(due time.Time, onDue func(k int, due time.Time) time.Duration) {
 	defer close(c.pacer.done)
 	usePreciseTimers()
 	for k := 0; !c.pacer.quit.Load(); {
-		if wait := time.Until(start.Add(time.Duration(k) * interval)); wait > 0 {
+		if wait := time.Until(due); wait > 0 {
 			preciseSleep(min(wait, maxPacerSleep))
 			continue
 		}
-		due(k)
+		due = due.Add(onDue(k, due))
 		k++
 	}
 }
@@ -141,6 +162,10 @@ func (s *session) nextDueRequest() (*requestSlot, wire.Request) {
 	last := len(p.idleSlots) - 1
 	slot := p.idleSlots[last]
 	p.idleSlots = p.idleSlots[:last]
+	if len(p.arrivals) > 0 {
+		p.nextDue = p.arrivals[0]
+		p.arrivals = p.arrivals[1:]
+	}
 	slot.sentAt, slot.multi = p.nextDue, req.Op() == wire.OpMulti
 	slot.isWrite = req.Op().IsWrite()
 	p.sent++

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,8 @@ type Measurement struct {
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
 	BurstInterval    time.Duration // if not 0, the interval at which all sessions send Outstanding requests at once
 	Warmup, Duration time.Duration // durations of the warm-up and of the measurement
+	// Poisson, if not nil, draws the time and the session of each request at Rate, as if the sessions were independent.
+	Poisson *rand.Rand
 	// ErrorCount, if not nil, counts failed requests and lost sessions, including those during the warm-up. If it is nil,
 	// the first error ends the run.
 	ErrorCount *atomic.Int64
@@ -61,11 +64,14 @@ func (r Measurement) Measure(
 	if err != nil {
 		return Latencies{}, err
 	}
-	if r.BurstInterval > 0 {
+	switch {
+	case r.BurstInterval > 0:
 		w.beginBursts(r.BurstInterval, r.Outstanding)
-	} else if r.Rate > 0 {
+	case r.Rate > 0 && r.Poisson != nil:
+		w.beginPoisson(r.Rate, r.Outstanding, r.Poisson)
+	case r.Rate > 0:
 		w.beginPaced(r.Rate, r.Outstanding)
-	} else {
+	default:
 		w.startClosedLoop()
 	}
 	err = w.runPhases(ctx, r, onPhaseChange)
