@@ -6,18 +6,17 @@ import (
 	"time"
 
 	"troupe/actors/admin/faultsocket"
-	"troupe/bench/servers"
 )
 
 // supervisorTimeout is how long PanicActor waits to learn what the supervisor does. A concurrent fault may hold that up.
 const supervisorTimeout = 5 * time.Second
 
 // panicFault makes a running actor of a server panic. If the server exits, the repair starts it again.
-func panicFault(s *injector) error {
+func panicFault(s *Injector) error {
 	v := s.victims(anyServer)[0]
 	server := s.Servers[v]
 	s.starts = append(s.starts, func() error { return s.awaitOrStart(v) })
-	kinds := slices.Clone(actorKinds)
+	kinds := slices.Clone(ActorKinds)
 	s.rnd.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	view, err := faultsocket.View(s.ctx, server.Dir)
 	if err != nil {
@@ -42,16 +41,7 @@ func panicFault(s *injector) error {
 	return nil
 }
 
-// checkFaultSocket returns an error unless every binary of the run can crash and delay its actors.
-func (o *Options) checkFaultSocket() error {
-	err := servers.CheckActorFaults(o.Binary)
-	if err == nil && o.PreviousBinary != "" && slices.Contains(o.Faults, RollBack) {
-		return servers.CheckActorFaults(o.PreviousBinary)
-	}
-	return err
-}
-
 // UsesFaultSocket reports whether the run has a fault that hits actors.
 func (o *Options) UsesFaultSocket() bool {
-	return slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info().needs == needsFaultSocket })
+	return slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info().needs == NeedsFaultSocket })
 }

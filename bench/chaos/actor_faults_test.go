@@ -12,7 +12,7 @@ func TestDefaults_PlanAPanicAndALeaderKillWithAReleasedBinary(t *testing.T) {
 	for _, network := range []Network{NamespaceNetwork, ProxyNetwork, LoopbackNetwork} {
 		o := Defaults()
 		faults := slices.DeleteFunc(o.Faults, func(f Fault) bool {
-			return f.info().needs == needsFaultBinary || CheckInjectable(f, o.Target, network) != nil
+			return f.info().needs == NeedsFaultBinary || CheckInjectable(f, o.Target, network) != nil
 		})
 		for seed := range uint64(100) {
 			if plan := PlanFaults(seed, faults, o.Duration); !slices.ContainsFunc(plan, func(s FaultStep) bool { return s.Fault == PanicActor }) {

@@ -12,8 +12,9 @@ import (
 	"troupe/wire/ctxtime"
 )
 
-// The faults that hit the user's command, besides LoseReplies.
+// The faults that hit the user's command.
 const (
+	LoseReplies     Fault = "lose-replies"
 	ExpireSession   Fault = "expire-session"
 	DropConnections Fault = "drop-connections"
 	ShortPartition  Fault = "short-partition"
@@ -65,7 +66,7 @@ func (a *applicationRun) expireSessions(faultCtx context.Context) (string, error
 	_ = ctxtime.Sleep(faultCtx, disconnectedFor)
 	live, err = a.endSessions()
 	a.recordExpiries(live)
-	return plural(len(live), "session") + " expired", err
+	return Plural(len(live), "session") + " expired", err
 }
 
 // loseReplies waits for the command's next write, and loses replies from then on for a while.
@@ -88,7 +89,7 @@ func (a *applicationRun) loseReplies(faultCtx context.Context) (string, error) {
 	if lost() == 0 {
 		return "", nil
 	}
-	return plural(lost(), "write") + " applied without a reply", nil
+	return Plural(lost(), "write") + " applied without a reply", nil
 }
 
 func (a *applicationRun) dropConnections(context.Context) (string, error) {
@@ -97,7 +98,7 @@ func (a *applicationRun) dropConnections(context.Context) (string, error) {
 		return "", nil
 	}
 	a.network.DropConnections()
-	return plural(connections, "connection") + " dropped", nil
+	return Plural(connections, "connection") + " dropped", nil
 }
 
 // partitionBriefly lasts a quarter of the timeout: a client may have been idle for a third, and needs time to reconnect.
@@ -130,7 +131,7 @@ func (a *applicationRun) partitionUntilExpiry(faultCtx context.Context) (string,
 		_ = ctxtime.Sleep(faultCtx, a.timeToExpire())
 	}
 	expired, err := a.awaitExpiries(faultCtx, func(liveSession) bool { return true })
-	return fmt.Sprintf("no server was reachable; %d of %s expired", expired, plural(len(live), "session")), err
+	return fmt.Sprintf("no server was reachable; %d of %s expired", expired, Plural(len(live), "session")), err
 }
 
 // outageLength lets clients give up their sessions, which takes up to 5/3 of the timeout, and then use up their retries.
@@ -144,7 +145,7 @@ func (a *applicationRun) stopAllServers(faultCtx context.Context) (string, error
 	detail := fmt.Sprintf("all servers were down; the session timeout is %v", slices.Max(a.sessionTimeouts()))
 	ctx, cancel := context.WithTimeout(a.ctx, duration+a.options.RecoveryTimeout)
 	defer cancel()
-	in, err := a.options.newInjector(ctx, a.ensemble, a.damaged, a.options.Seed)
+	in, err := a.options.NewInjector(ctx, a.ensemble, a.damaged, a.options.Seed)
 	if err != nil {
 		return "", err
 	}
@@ -163,7 +164,7 @@ func pollUntil(ctx context.Context, limit time.Duration, holds func() bool) bool
 		if ctx.Err() != nil {
 			return false
 		}
-		_ = ctxtime.Sleep(ctx, pollInterval)
+		_ = ctxtime.Sleep(ctx, PollInterval)
 	}
 	return true
 }

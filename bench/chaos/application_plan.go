@@ -16,7 +16,7 @@ func planApplication(seed uint64, faults []Fault, span time.Duration) (first []F
 	var ofClients, ofServers []Fault
 	for _, f := range faults {
 		if f.info().has(hitsApplication) {
-			ofClients = union(ofClients, f)
+			ofClients = Union(ofClients, f)
 		} else {
 			ofServers = append(ofServers, f)
 		}
@@ -33,7 +33,7 @@ func planApplication(seed uint64, faults []Fault, span time.Duration) (first []F
 	if promoted == LoseReplies || applicationFaults[promoted].hitsOneSession {
 		first = []Fault{ofClients[0]}
 	}
-	first = union(union(first, promoted), ofClients...)
+	first = Union(Union(first, promoted), ofClients...)
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	once := min(len(ofServers), len(serverSteps))
 	later = slices.Clone(serverSteps[:once])

@@ -16,11 +16,11 @@ func TestPlanApplication_EightSeedsGiveEachFaultAnEarlyTurn(t *testing.T) {
 		for range 2 {
 			f := round.next(func(Fault) bool { return false })
 			round.progress[f].attempts++
-			leading = union(leading, f)
+			leading = Union(leading, f)
 		}
 		all := slices.Clone(first)
 		for _, step := range later[:6] {
-			all = union(all, step.Fault)
+			all = Union(all, step.Fault)
 		}
 		if len(first) != 8 || len(all) != len(defaultApplicationFaults) {
 			t.Errorf("seed %d begins with %v, want each of the application's faults, and then each of the servers'", seed, all)

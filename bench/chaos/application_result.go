@@ -57,7 +57,7 @@ func (a *ApplicationResult) listedChecks() []checks.Check {
 
 func (a *ApplicationResult) notes() []string {
 	notes := []string{fmt.Sprintf("The command had %s and %s. The ensemble's results come from separate sessions.",
-		plural(a.Sessions, "session"), plural(a.Writes, "applied write"))}
+		Plural(a.Sessions, "session"), Plural(a.Writes, "applied write"))}
 	if a.Service == nil {
 		return notes
 	}
@@ -172,7 +172,7 @@ func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
 	var paths []string
 	blamed := a.Service.blamed()
 	for _, f := range blamed[:min(len(blamed), maxFindings)] {
-		paths = union(paths, f.Path)
+		paths = Union(paths, f.Path)
 	}
 	for _, path := range paths {
 		title := application.Printable(fmt.Sprintf("The lost replies that concern %.300s", path))

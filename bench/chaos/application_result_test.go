@@ -35,7 +35,7 @@ func TestVerdict_OfACommandThatGetsSIGTERM(t *testing.T) {
 		"in doubt: /a is gone":            {ApplicationResult{Status: 143, Stopped: "x", Service: doubtful}, true},
 		restartLoop:                       {ApplicationResult{Status: 1, Service: &ServiceResult{}}, false},
 	} {
-		if got := reportOf(c.app).document().outcome(); got.hasFailed() == c.passes || !strings.Contains(got.verdict(), want) {
+		if got := reportOf(c.app).Document().outcome(); got.hasFailed() == c.passes || !strings.Contains(got.verdict(), want) {
 			t.Errorf("the verdict is %q, want %q, and to pass: %t", got.verdict(), want, c.passes)
 		}
 	}
@@ -62,9 +62,9 @@ func TestDoubt_IsNeverShownAsASuccess(t *testing.T) {
 				s.record([]service.Finding{{Kind: service.Doubt, About: c.about, Text: text}})
 			}
 			s.record(nil) // after a later fault
-			d := reportOf(ApplicationResult{Stopped: "x", Service: s}).document()
+			d := reportOf(ApplicationResult{Stopped: "x", Service: s}).Document()
 			total := d.outcome()
-			total.add(reportOf(ApplicationResult{}).document().outcome())
+			total.add(reportOf(ApplicationResult{}).Document().outcome())
 			if total.hasFailed() != isStrict || !strings.Contains(total.verdict(), text) {
 				t.Errorf("strict %t: the verdict is %q, want it to name %q", isStrict, total.verdict(), text)
 			}
@@ -85,7 +85,7 @@ func TestFailure_ShowsTheLostRepliesOfTheBlamedPath(t *testing.T) {
 	}
 	for blamed, want := range map[string]string{"/members/a": "create /members/a", "/election/n-1": "create /election/n-7"} {
 		s := &ServiceResult{Failures: []service.Finding{{Kind: service.LostRegistration, About: service.LostRegistration, Path: blamed}}}
-		text := render(t, reportOf(ApplicationResult{Stopped: "x", Service: s, Log: log}).document().failures()[0].html().Render)
+		text := render(t, reportOf(ApplicationResult{Stopped: "x", Service: s, Log: log}).Document().failures()[0].html().Render)
 		if !strings.Contains(text, want) || strings.Contains(text, "create /x") {
 			t.Errorf("want %q, and no earlier reply of another path:\n%s", want, text)
 		}
@@ -96,7 +96,7 @@ func TestStrict_BlamesTheFaultBeforeADoubt(t *testing.T) {
 	s := &ServiceResult{IsStrict: true, CheckedAt: time.Hour, Doubts: []service.Finding{{Kind: service.Doubt, About: service.LostWatch, At: time.Minute}}}
 	r := reportOf(ApplicationResult{Stopped: "x", Service: s},
 		FaultEvent{Fault: DropConnections, InjectedAt: time.Second}, FaultEvent{Fault: ExpireSession, InjectedAt: 2 * time.Minute})
-	if got := r.document().failures()[0].fault; !strings.Contains(got, string(DropConnections)) {
+	if got := r.Document().failures()[0].fault; !strings.Contains(got, string(DropConnections)) {
 		t.Errorf("got %q, want %s", got, DropConnections)
 	}
 }
@@ -109,7 +109,7 @@ func TestFailure_ListsTheLastFaultsAndNothingAfterTheExit(t *testing.T) {
 		FaultEvent{Fault: ExpireSession, InjectedAt: 4 * time.Second, RepairedAt: 7 * time.Second, Detail: "afterwards"},
 		FaultEvent{Fault: KillAll, InjectedAt: 8 * time.Second, RepairedAt: 9 * time.Second})
 	expectInOrder(t, r, "The last faults", "drop-connections", "expire-session", "still in progress", "last words")
-	text := render(t, r.document().failures()[0].html().Render)
+	text := render(t, r.Document().failures()[0].html().Render)
 	for _, late := range []string{"afterwards", "7.0 s", "kill-all"} {
 		if strings.Contains(text, late) {
 			t.Errorf("the failure mentions %q:\n%s", late, text)
@@ -122,7 +122,7 @@ func TestReport_ShowsTheTimelineAndFoldsTheEnsembleUnlessItHasFailed(t *testing.
 	r := reportOf(ApplicationResult{EndedAt: 4 * time.Second, timeline: application.Timeline{
 		Sessions: []application.SessionSpan{{Span: life, Number: 1, HasExpired: true}},
 		Znodes:   []application.ZnodeSpan{{Span: life, Owner: 1, Path: "/<i>\u202e"}}}})
-	page := render(t, r.document().writeHTML)
+	page := render(t, r.Document().writeHTML)
 	visible, _, _ := strings.Cut(page, "<details>")
 	for _, want := range []string{"left:25.00%;width:25.00%", `class="cross"`, `/&lt;i&gt;\u202e, owned by session 1`} {
 		if !strings.Contains(visible, want) {
@@ -133,7 +133,7 @@ func TestReport_ShowsTheTimelineAndFoldsTheEnsembleUnlessItHasFailed(t *testing.
 		t.Error("the charts of a healthy ensemble are shown")
 	}
 	r.Violations = []checks.Violation{{CheckName: CheckSound}}
-	if !strings.Contains(render(t, r.document().writeHTML), "<details open><summary>The ensemble") {
+	if !strings.Contains(render(t, r.Document().writeHTML), "<details open><summary>The ensemble") {
 		t.Error("the charts of a failed ensemble are folded")
 	}
 }

@@ -207,7 +207,7 @@ func (a *applicationRun) inject(faultCtx context.Context, step FaultStep) (hasHi
 			if a.round.progress[step.Fault].isMet {
 				return false, nil
 			}
-			a.result.missed = union(a.result.missed, step.Fault)
+			a.result.missed = Union(a.result.missed, step.Fault)
 			return false, a.announce("%s has found nothing to hit, and does not count", step.Fault)
 		}
 	} else {
@@ -247,7 +247,7 @@ func (a *applicationRun) recordLostCreates() error {
 	a.round.progress[LoseReplies].isMet = true
 	a.result.FaultsMet++
 	event := FaultEvent{Fault: LoseReplies, InjectedAt: lostAt[0],
-		Detail: plural(len(lostAt), "ephemeral create") + " applied without a reply at the start of a session"}
+		Detail: Plural(len(lostAt), "ephemeral create") + " applied without a reply at the start of a session"}
 	event.End(lostAt[len(lostAt)-1], nil)
 	err := a.record(a.ctx, event, nil)
 	slices.SortStableFunc(a.events, func(x, y FaultEvent) int { return cmp.Compare(x.InjectedAt, y.InjectedAt) })

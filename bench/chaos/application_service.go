@@ -78,7 +78,7 @@ func (s *ServiceResult) timeOf(f service.Finding) time.Duration { return cmp.Or(
 func (s *ServiceResult) markDoubts(results []CheckResult) {
 	for i, c := range results {
 		isInDoubt := slices.ContainsFunc(s.Doubts, func(f service.Finding) bool { return checkOfFinding[f.About] == c.Name })
-		if isInDoubt && c.Result == resultHolds {
+		if isInDoubt && c.Result == ResultHolds {
 			results[i].Checked = false
 			results[i].Result = resultInDoubt
 		}
@@ -88,8 +88,8 @@ func (s *ServiceResult) markDoubts(results []CheckResult) {
 func (s *ServiceResult) hasFailed() bool { return s != nil && len(s.Failures) > 0 }
 
 func (s *ServiceResult) describeSteady() string {
-	return fmt.Sprintf("%s, %s and %s", plural(s.Steady.Sessions, "session"), plural(len(s.Steady.Ephemerals), "ephemeral znode"),
-		plural(len(s.Steady.Watches), "watched path"))
+	return fmt.Sprintf("%s, %s and %s", Plural(s.Steady.Sessions, "session"), Plural(len(s.Steady.Ephemerals), "ephemeral znode"),
+		Plural(len(s.Steady.Watches), "watched path"))
 }
 
 func (s *ServiceResult) notes() []string {

@@ -116,7 +116,7 @@ func (a *applicationRun) recordExpiries(expired []liveSession) {
 	for _, s := range expired {
 		loss := "had no ephemeral znode"
 		if len(s.ephemerals) > 0 {
-			loss = fmt.Sprintf("loses %s: %.300s", plural(len(s.ephemerals), "ephemeral znode"), strings.Join(s.ephemerals, ", "))
+			loss = fmt.Sprintf("loses %s: %.300s", Plural(len(s.ephemerals), "ephemeral znode"), strings.Join(s.ephemerals, ", "))
 		}
 		a.journal.Addf(application.Expiry, "session %v expires, and %s", s.ID, loss)
 	}

@@ -140,7 +140,7 @@ func (a *applicationRun) lagServer(faultCtx context.Context) (string, error) {
 	if hit == 0 {
 		return "", nil
 	}
-	return fmt.Sprintf("the server of %s lagged by %v", plural(hit, "session"), serverLag), nil
+	return fmt.Sprintf("the server of %s lagged by %v", Plural(hit, "session"), serverLag), nil
 }
 
 // lagReader moves a session to a follower of its own, and delays what the leader sends to that follower.
@@ -159,7 +159,7 @@ func (a *applicationRun) lagReader(faultCtx context.Context, id wire.SessionID, 
 	}
 	// The move precedes the lag, since a server refuses a client that has seen a later zxid.
 	a.network.Reserve(follower, id, leader)
-	_ = ctxtime.Sleep(faultCtx, pollInterval)
+	_ = ctxtime.Sleep(faultCtx, PollInterval)
 	a.awaitConnections(faultCtx, maxReconnectWait)
 	if !pollUntil(faultCtx, maxReconnectWait, func() bool {
 		c, is := a.network.Connection(id)

@@ -103,7 +103,7 @@ func issueInitialCerts(e *mesh.Ensemble) (*CA, error) {
 
 // rotateCA is a fault that replaces the CA while the servers run: they get certificates from a new CA, and later trust
 // only that one. The killed server can rejoin only if all others have reloaded their files.
-func rotateCA(s *injector) error {
+func rotateCA(s *Injector) error {
 	next, err := NewCA()
 	if err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -37,13 +36,32 @@ The last line is the verdict, PASSED or FAILED, and ends with the directory that
 has report.html. The exit status is 1 if the run does not pass. See 'troupe help chaos'.`
 
 // New is the command "troupe chaos".
-func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Command {
+func New(runCommand CommandRunner) *cobra.Command {
 	o := Defaults()
 	o.runCommand = runCommand
-	o.runProduction = runProduction
+	return newCommand(o, nil)
+}
+
+// NewTool is the command of a program that adds workloads, and tests no application. The program sets its name and its help.
+func NewTool(extension Extension) *cobra.Command {
+	o := Defaults()
+	o.subcommand = nil
+	o.Binary = "./troupe"
+	cmd := newCommand(o, extension)
+	cmd.Args = cobra.NoArgs
+	cmd.Flags().Lookup("for").Usage = "how long to inject faults"
+	cmd.Flags().Lookup("patience").Usage = "how long to wait until all servers serve again after a fault"
+	cmd.Flags().Lookup("binary").Usage = "the troupe binary to test. Some faults need a binary built with -tags faults"
+	for _, name := range []string{"grace", "service", "strict"} {
+		cmd.Flags().Lookup(name).Hidden = true
+	}
+	return cmd
+}
+
+func newCommand(o Options, extension Extension) *cobra.Command {
 	var faults []string
 	list, network := false, autoNetwork
-	runs := series{targets: []string{o.Target}, rounds: 1}
+	runs := series{targets: []string{o.Target}, rounds: 1, extension: extension}
 	cmd := &cobra.Command{
 		Use:          "chaos [flags] [-- COMMAND [ARG...]]",
 		Short:        "Test an ensemble, or your own application, under faults",
@@ -52,7 +70,10 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if list {
-				return printList(cmd.OutOrStdout(), runs.printsJSON)
+				return printList(cmd.OutOrStdout(), extension, runs.printsJSON)
+			}
+			if err := o.selectDefaultFaults(extension, cmd.Flags()); err != nil {
+				return report.Usage(err)
 			}
 			if err := o.selectWorkload(args, cmd.Flags().Changed); err != nil {
 				return report.Usage(err)
@@ -88,6 +109,11 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 	common.BoolVar(&runs.printsJSON, "json", false, "print the verdict and the checks as JSON; the text goes to standard error")
 	common.BoolVar(&list, "list", false, "list all faults and checks")
 	advanced := advancedFlags(&o, &runs, &network)
+	if extension != nil {
+		extension.AddFlags(common, &o)
+	} else {
+		addToolFlags(advanced)
+	}
 	cmd.Flags().SortFlags = false
 	for _, group := range []*pflag.FlagSet{common, advanced} {
 		group.SortFlags = false
@@ -103,25 +129,17 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 func advancedFlags(o *Options, runs *series, network *string) *pflag.FlagSet {
 	fs := pflag.NewFlagSet("advanced", pflag.ContinueOnError)
 	fs.StringSliceVar(&runs.targets, "target", runs.targets, "troupe, apache, or both in turn")
-	fs.StringVar(&o.Workload, "workload", o.Workload, "requests, recipes or production")
 	fs.IntVar(&o.Observers, "observers", 0, "number of observers")
 	fs.BoolVar(&o.TLS, "tls", false, "the servers authenticate each other with certificates")
 	fs.BoolVar(&o.LinearizableReads, "linearizable-reads", false, "set linearizableReads=true, and check reads without a sync before them")
 	fs.StringVar(network, "network", *network, "network between the servers: lan (a private one, in network namespaces), proxies, loopback, or auto")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
-	fs.IntVar(&o.Holders, "holders", o.Holders, "recipes: machines that compete for the lock")
-	fs.DurationVar(&o.SessionTimeout, "session-timeout", o.SessionTimeout, "session timeout of the recipe commands, and of the lock holders on a stuck server")
-	fs.StringSliceVar(&o.StuckWords, "stuck", nil, "scenarios of the stuck and slow faults: "+strings.Join(stuckWords, ", "))
-	fs.StringSliceVar(&o.StuckActors, "stuck-actors", nil, "kinds of actors that stall-actor and slow-actor hit; all in turn if empty")
-	fs.DurationVar(&o.MaxPause, "max-pause", o.MaxPause, "how long a stuck server may keep the others from taking writes")
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault, for the command's first session, and for a service's lasting one")
 	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.ClassPath, "classpath", "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
-	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
-	fs.BoolVar(&o.ManualProfile, "manual-profile", false, "production: configure the servers as in 'troupe help production', instead of by the seed")
-	fs.StringVar(&o.PreviousBinary, "previous", "", "production: the previous release's binary, to roll back to and upgrade from")
+	fs.StringVar(&o.Binary, "binary", o.Binary, "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
 	fs.BoolVar(&runs.keep, "keep", false, "keep the history and the servers' logs and data, also if the run passes")
 	return fs
 }
@@ -136,19 +154,24 @@ func commandAfterDashes(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// selectWorkload checks --workload, and replaces it if there is a command.
+// selectDefaultFaults checks the workload, and sets its faults.
+func (o *Options) selectDefaultFaults(extension Extension, flags *pflag.FlagSet) (err error) {
+	if extension == nil {
+		return refuseToolFlags(flags)
+	}
+	o.Faults, err = extension.DefaultFaults(o.Workload)
+	return err
+}
+
+// selectWorkload replaces the workload if there is a command.
 func (o *Options) selectWorkload(command []string, isSet func(flag string) bool) error {
 	switch {
-	case !slices.Contains([]string{RequestsWorkload, RecipesWorkload, ProductionWorkload}, o.Workload):
-		return fmt.Errorf("workload %q: want requests, recipes or production", o.Workload)
 	case len(command) == 0 && o.IsService:
 		return errors.New("--service needs a command after --")
 	case o.IsStrict && !o.IsService:
 		return errors.New("--strict needs --service")
 	case len(command) == 0:
 		return nil
-	case o.Workload != RequestsWorkload:
-		return fmt.Errorf("--workload %s cannot run with a command", o.Workload)
 	}
 	o.Workload = applicationWorkload
 	o.Command = command
@@ -173,10 +196,6 @@ func (o *Options) selectFaults(names []string, isSet bool) {
 		for _, name := range names {
 			o.Faults = append(o.Faults, Fault(name))
 		}
-	case o.Workload == RecipesWorkload:
-		o.Faults = defaultRecipeFaults
-	case o.Workload == ProductionWorkload:
-		o.Faults = AllFaultNames(o.Workload)
 	case o.Workload == applicationWorkload:
 		o.Faults = defaultApplicationFaults
 	}

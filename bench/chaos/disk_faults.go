@@ -16,29 +16,29 @@ import (
 
 // damageFault returns a fault that kills a follower and then corrupts its data directory with the given function. The server
 // may detect the corruption at its next start, or later.
-func damageFault(how func(data string, rnd *rand.Rand) error) func(*injector) error {
-	return func(s *injector) error {
+func damageFault(how func(data string, rnd *rand.Rand) error) func(*Injector) error {
+	return func(s *Injector) error {
 		v := s.victims(oneFollower)[0]
-		if err := s.wipeCorrupted(v); err != nil {
+		if err := s.WipeCorrupted(v); err != nil {
 			return err
 		}
 		s.damaged[v] = true
 		s.starts = append(s.starts, s.restart(v))
-		if err := s.terminate(syscall.SIGKILL, v); err != nil {
+		if err := s.Terminate(syscall.SIGKILL, v); err != nil {
 			return err
 		}
 		return how(filepath.Join(s.Dir(v), "data"), s.rnd)
 	}
 }
 
-// wipeCorrupted restarts the servers that earlier faults have corrupted, except server v, with empty disks. That way at most
+// WipeCorrupted restarts the servers that earlier faults have corrupted, except server v, with empty disks. That way at most
 // one server is corrupt at a time, never a quorum.
-func (s *injector) wipeCorrupted(v int) error {
+func (s *Injector) WipeCorrupted(v int) error {
 	for r := range s.damaged {
 		if r == v {
 			continue
 		}
-		if err := s.terminate(syscall.SIGKILL, r); err != nil {
+		if err := s.Terminate(syscall.SIGKILL, r); err != nil {
 			return err
 		}
 		if err := s.restartEmpty(r); err != nil {
@@ -54,14 +54,14 @@ func (s *injector) wipeCorrupted(v int) error {
 }
 
 // restartEmpty starts a server with empty disks.
-func (s *injector) restartEmpty(v int) error {
+func (s *Injector) restartEmpty(v int) error {
 	delete(s.damaged, v)
 	return errors.Join(s.Wipe(v), s.Ensemble.Start(s.ctx, v))
 }
 
-// start starts the servers with the given indexes, or all servers if none is given. If a server refuses to start
+// StartServers starts the servers with the given indexes, or all servers if none is given. If a server refuses to start
 // because its files are corrupt, and no operator repairs it, it is restarted with an empty disk.
-func (s *injector) start(which ...int) error {
+func (s *Injector) StartServers(which ...int) error {
 	err := s.Ensemble.Start(s.ctx, which...)
 	switch {
 	case err == nil || s.ctx.Err() != nil:

@@ -13,13 +13,7 @@
 //
 // Every workload's report becomes a document (document*.go), which is written as text and as HTML.
 //
-// The workload "recipes" (the files recipe_*.go) uses the same plan and faults. Its clients are processes of the commands
-// lock, register and mirror, and are checked while they run.
-//
-// The workload "production" is in the packages production and procedure, which build on this one. Only its options
-// (profile.go) and its report are here.
-//
-// The stuck faults (stuck_*.go) block one part of one server. They bring their own clients and checks.
+// The tool bench/cmd/chaos adds workloads and faults that only test Troupe itself, as an Extension.
 //
 // Most faults and all checks work with any server of the protocol, so Apache ZooKeeper can be tested, too.
 package chaos

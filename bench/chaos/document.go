@@ -13,14 +13,14 @@ import (
 	"troupe/bench/internal/report"
 )
 
-// runReport is the report of one run of any workload.
-type runReport interface {
-	document() *document
+// RunReport is the report of one run of any workload.
+type RunReport interface {
+	Document() *Document
 	Save(dir string) error
 }
 
-// document is what a report shows, for any workload. It is written as text and as HTML.
-type document struct {
+// Document is what a report shows, for any workload. It is written as text and as HTML.
+type Document struct {
 	*Header
 	summary     string
 	checks      []CheckResult
@@ -52,16 +52,16 @@ type CheckResult struct {
 	Result   string `json:"result"` // begins with "holds", "VIOLATED", "in doubt" or "not checked"
 }
 
-// checkResults judges the checks. whySkipped returns "" for a check that was applied.
-func checkResults(all []checks.Check, violations []checks.Violation, whySkipped func(checks.Check) string) (results []CheckResult) {
+// CheckResults judges the checks. whySkipped returns "" for a check that was applied.
+func CheckResults(all []checks.Check, violations []checks.Violation, whySkipped func(checks.Check) string) (results []CheckResult) {
 	counts := make(map[string]int)
 	for _, v := range violations {
 		counts[v.CheckName]++
 	}
 	for _, c := range all {
-		result := CheckResult{Name: c.Name, Sentence: c.Summary, Checked: true, Result: resultHolds}
+		result := CheckResult{Name: c.Name, Sentence: c.Summary, Checked: true, Result: ResultHolds}
 		if counts[c.Name] > 0 {
-			result.Result = "VIOLATED, " + plural(counts[c.Name], "time")
+			result.Result = "VIOLATED, " + Plural(counts[c.Name], "time")
 		} else if reason := whySkipped(c); reason != "" {
 			result.Checked = false
 			result.Result = "not checked: " + reason
@@ -72,7 +72,7 @@ func checkResults(all []checks.Check, violations []checks.Violation, whySkipped 
 }
 
 const (
-	resultHolds   = "holds"
+	ResultHolds   = "holds"
 	resultInDoubt = "in doubt"
 )
 
@@ -89,7 +89,7 @@ type failure struct {
 }
 
 // failures returns a failure for each violated check of the ensemble, and one for the application.
-func (d *document) failures() (all []failure) {
+func (d *Document) failures() (all []failure) {
 	var groups [][]checks.Violation
 	for _, v := range d.violations {
 		i := slices.IndexFunc(groups, func(group []checks.Violation) bool {
@@ -118,7 +118,7 @@ func (d *document) failures() (all []failure) {
 	return all
 }
 
-func (d *document) explain(v checks.Violation) failure {
+func (d *Document) explain(v checks.Violation) failure {
 	f := failure{guarantee: v.CheckName, fault: fatalFault(d.events, v)}
 	if i := slices.IndexFunc(d.checks, func(c CheckResult) bool { return c.Name == v.CheckName }); i >= 0 {
 		f.guarantee = d.checks[i].Sentence
@@ -159,9 +159,9 @@ func fatalFault(events []FaultEvent, v checks.Violation) string {
 	return "Found at the end of the run, so any fault may be the cause. The last one: " + events[len(events)-1].describe()
 }
 
-// saveSummary writes the files report.json, report.txt and report.html into a directory.
-func saveSummary(dir string, r runReport) error {
-	d := r.document()
+// SaveSummary writes the files report.json, report.txt and report.html into a directory.
+func SaveSummary(dir string, r RunReport) error {
+	d := r.Document()
 	return errors.Join(
 		save(filepath.Join(dir, "report.json"), func(w io.Writer) error { return report.WriteJSON(w, r) }),
 		save(filepath.Join(dir, "report.txt"), d.writeText),

@@ -30,7 +30,7 @@ td:last-child, .left-out td, .failure td:nth-child(5) { white-space: pre-wrap; }
 const logTitle = "The command's output and sessions"
 
 // writeHTML writes report.html.
-func (d *document) writeHTML(w io.Writer) error {
+func (d *Document) writeHTML(w io.Writer) error {
 	outcome := d.outcome()
 	body := g.Group{d.leftOutHTML(), g.Map(d.failures(), failure.html), element("h2", "The run"), d.ensembleHTML()}
 	if app := d.application; app != nil {
@@ -57,7 +57,7 @@ func (d *document) writeHTML(w io.Writer) error {
 		body)
 }
 
-func (d *document) leftOutHTML() g.Node {
+func (d *Document) leftOutHTML() g.Node {
 	leftOut := table{title: "Left out", headings: []string{"not tested", "reason"}}
 	for _, omission := range d.LeftOut {
 		leftOut.add(strings.Join(omission.Names, ", "), omission.Reason)
@@ -65,7 +65,7 @@ func (d *document) leftOutHTML() g.Node {
 	return g.El("section", g.Attr("class", "left-out"), leftOut.html("h2"))
 }
 
-func (d *document) ensembleHTML() g.Node {
+func (d *Document) ensembleHTML() g.Node {
 	return g.Group{
 		paragraph(d.summary),
 		d.outages.html("h3"),
@@ -77,7 +77,7 @@ func (d *document) ensembleHTML() g.Node {
 	}
 }
 
-func (d *document) checkTable(ofApplication bool) table {
+func (d *Document) checkTable(ofApplication bool) table {
 	t := table{title: "Checks", headings: []string{"guarantee", "name", "result"}}
 	for _, c := range d.checks {
 		if isApplicationCheck(c.Name) == ofApplication {
@@ -107,7 +107,7 @@ func (f failure) html() g.Node {
 		g.If(f.details != "", folded("Details", false, element("pre", f.details))))
 }
 
-func (d *document) logHTML() g.Node {
+func (d *Document) logHTML() g.Node {
 	row := func(entry application.Entry) g.Node {
 		return g.El("tr", g.Attr("data-kind", string(entry.Kind)),
 			element("td", timestamp(entry.At)), element("td", string(entry.Kind)), element("td", entry.Text))

@@ -24,9 +24,9 @@ func render(t *testing.T, write func(io.Writer) error) string {
 }
 
 // expectInOrder checks the text and the HTML of a report.
-func expectInOrder(t *testing.T, r runReport, parts ...string) {
+func expectInOrder(t *testing.T, r RunReport, parts ...string) {
 	t.Helper()
-	for _, whole := range []string{render(t, r.document().writeText), render(t, r.document().writeHTML)} {
+	for _, whole := range []string{render(t, r.Document().writeText), render(t, r.Document().writeHTML)} {
 		rest := whole
 		for _, part := range parts {
 			var found bool
@@ -57,8 +57,8 @@ func TestReport_BeginsWithTheVerdictAndKeepsTheFatalFault(t *testing.T) {
 	failure := run.record(t.Context(), event, stuck)
 	r := NewReport(&o, run.events, nil, &checks.RunRecord{Ops: ops, RecoveryErr: failure,
 		Outages: []checks.Outage{{Start: time.Second, End: 9 * time.Second}}})
-	o.noteUnusedFaults(r.document())
-	o.fillHeader(t.Context(), r.document(), 0)
+	o.noteUnusedFaults(r.Document())
+	o.fillHeader(t.Context(), r.Document(), 0)
 	expectInOrder(t, r, "FAILED: the ensemble", version.Number, "chaos --seed 1 --for 1m0s", "loss", "needs a network", "kill-leader", "not reached",
 		"Violated: all servers serve again", "Fatal fault: kill-all on servers 1, 2, 3", "/last", "/unanswered", "a line of its log",
 		"1 fault,", "8000 ms", "not seen")
@@ -84,9 +84,9 @@ func TestReport_CommandOutputStaysTextBetweenTheFaults(t *testing.T) {
 	r := NewReport(&o, []FaultEvent{{Fault: ExpireSession, InjectedAt: 2, RepairedAt: 4}}, nil, &checks.RunRecord{})
 	r.addApplication(&ApplicationResult{Status: 1, EndedAt: 9, Log: []application.Entry{
 		{At: 1, Kind: application.Output, Text: markup}, {At: 3, Kind: application.SessionEvent, Text: "is disconnected"}}})
-	o.fillHeader(t.Context(), r.document(), 0)
+	o.fillHeader(t.Context(), r.Document(), 0)
 	expectInOrder(t, r, "output and sessions", "alert(1)", "expire-session hits", "is disconnected", "expire-session ends")
-	if page := render(t, r.document().writeHTML); strings.Contains(page, "<script") {
+	if page := render(t, r.Document().writeHTML); strings.Contains(page, "<script") {
 		t.Errorf("the page has a script: %s", page)
 	}
 }
@@ -103,7 +103,7 @@ func TestVerdict_BlamesTheApplicationOrTheEnsemble(t *testing.T) {
 		o := Defaults()
 		r := NewReport(&o, []FaultEvent{{Fault: KillLeader}}, nil, &checks.RunRecord{Ops: staleRead})
 		r.addApplication(app)
-		if got := r.document().outcome().verdict(); got != want {
+		if got := r.Document().outcome().verdict(); got != want {
 			t.Errorf("the verdict is %q, want %q", got, want)
 		}
 	}

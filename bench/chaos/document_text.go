@@ -13,7 +13,7 @@ import (
 type textWriter struct{ *bufio.Writer }
 
 // writeText writes report.txt. The verdict is also its last line, where scripts read it.
-func (d *document) writeText(w io.Writer) error {
+func (d *Document) writeText(w io.Writer) error {
 	t := textWriter{bufio.NewWriter(w)}
 	verdict := d.outcome().verdict()
 	fmt.Fprintf(t, "%s.\n", verdict)
@@ -33,7 +33,7 @@ func (d *document) writeText(w io.Writer) error {
 }
 
 // writeForTerminal omits what the progress lines have shown, and puts the failures at the end, where the user looks.
-func (d *document) writeForTerminal(w io.Writer) error {
+func (d *Document) writeForTerminal(w io.Writer) error {
 	t := textWriter{bufio.NewWriter(w)}
 	t.results(d)
 	t.failures(d.failures())
@@ -45,7 +45,7 @@ func (t textWriter) header(h *Header) {
 	fmt.Fprintf(t, "\nVersion: %s\nTo repeat the run: %s\n", h.versions(), h.Repeat)
 }
 
-func (t textWriter) results(d *document) {
+func (t textWriter) results(d *Document) {
 	fmt.Fprintf(t, "\n%s\n", d.summary)
 	t.table(d.outages)
 	for _, note := range d.notes {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/bench/checks"
 	"troupe/bench/internal/report"
 	"troupe/cluster/quorum"
 	"troupe/wire"
@@ -21,7 +22,18 @@ type FaultEvent struct {
 	RecoveredAt     time.Duration `json:"served"`           // when all servers served again, or when the step failed
 	Failed          bool          `json:"failed,omitempty"` // the run ended in this step, and has seen no recovery
 	Detail          string        `json:"detail,omitempty"` // what the fault has done
-	Stuck           *StuckOutcome `json:"stuck,omitempty"`
+	Observed        *Observation  `json:"observed,omitempty"`
+}
+
+// Observation is what a fault that brings its own clients and checks has seen.
+type Observation struct {
+	Summary       string        `json:"summary"`
+	LongestPause  time.Duration `json:"longestPause"` // of its writes, in nanoseconds
+	HasPausedLoad bool          `json:"-"`            // the run's other sessions have sent nothing meanwhile
+	Detail        any           `json:"detail"`
+
+	Applied    []checks.Check     `json:"-"`
+	Violations []checks.Violation `json:"-"`
 }
 
 // End records the end of the step, which a failure may have brought about before the repair.
@@ -39,8 +51,8 @@ func AppendFault(events []FaultEvent, e FaultEvent) []FaultEvent {
 	return append(events, e)
 }
 
-// IsViolated reports whether a stuck fault has violated one of its own checks.
-func (e *FaultEvent) IsViolated() bool { return e.Stuck != nil && len(e.Stuck.Violations) > 0 }
+// IsViolated reports whether a fault has violated one of its own checks.
+func (e *FaultEvent) IsViolated() bool { return e.Observed != nil && len(e.Observed.Violations) > 0 }
 
 func (e *FaultEvent) name() string { return StepName(e.Fault, e.ConcurrentFault) }
 
@@ -65,8 +77,8 @@ func (e *FaultEvent) victims() string {
 // effect says what the fault has done, or else what it does in general.
 func (e *FaultEvent) effect() string {
 	switch {
-	case e.Stuck != nil:
-		return e.Stuck.Summary()
+	case e.Observed != nil:
+		return e.Observed.Summary
 	case e.Detail != "":
 		return e.Detail
 	case e.ConcurrentFault != "":

@@ -50,8 +50,8 @@ func PlanFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultS
 		s := FaultStep{Fault: faults[next[0]], PauseBefore: between(shortestCalm, longestCalm),
 			Duration: between(minFaultDuration, maxFaultDuration), Seed: rnd.Uint64()}
 		switch f := s.Fault.info(); {
-		case f.has(traitStuck):
-			s.Duration = minStuckTime
+		case registered[f.Fault].Duration > 0:
+			s.Duration = registered[f.Fault].Duration
 		case f.has(traitPauses) && rnd.IntN(longPauseOdds) == 0 && maxPause < span/4:
 			s.Duration = between(maxFaultDuration, maxPause)
 		case f.has(traitSilencesPeers) && rnd.IntN(longPartitionOdds) == 0 && maxPartition < span/8:
@@ -90,15 +90,3 @@ func StepName(fault, with Fault) string {
 	}
 	return fmt.Sprintf("%s and %s", fault, with)
 }
-
-// Each use of a seed has a random stream of its own, so that a change to one leaves the others as they are.
-const (
-	profileStream = iota + 1
-	PairingStream
-	ProcedureStream
-	addressStream
-	scenarioStream
-	StuckStream
-)
-
-func Pick[T any](rnd *rand.Rand, from ...T) T { return from[rnd.IntN(len(from))] }

@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/bench/internal/volume"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
 )
@@ -61,11 +60,11 @@ const (
 type FaultInfo struct {
 	Fault       Fault
 	Description string
-	needs       requirement
+	needs       Requirement
 	traits      faultTrait
-	// inject injects the fault, and registers the functions that repair it with the injector. It is nil for a
-	// procedure, a stuck fault and an application's fault: see procedures, stuckStep and applicationFaults.
-	inject func(*injector) error
+	// inject injects the fault, and registers the functions that repair it with the injector. It is nil for an
+	// application's fault, and for one that an Extension has registered.
+	inject func(*Injector) error
 }
 
 // faultTrait is a set of properties of a fault.
@@ -82,40 +81,32 @@ const (
 	traitPauses
 	// traitSilencesPeers marks a fault during which servers receive nothing from each other, while their connections stay open.
 	traitSilencesPeers
-	// hitsClients marks a fault that hits the client machines of the workload "recipes".
+	// hitsClients marks a registered fault that hits the clients of its workload.
 	hitsClients
 	// hitsApplication marks a fault that hits the user's command: see applicationFaults.
 	hitsApplication
-	// traitProcedure marks a procedure of the operator in the workload "production".
+	// traitProcedure marks a registered step that has no repair, and so no time to recover.
 	traitProcedure
-	// traitStuck marks a fault that makes a part of a server stuck or slow. It has an oracle of its own: see stuckStep.
-	traitStuck
 )
-
-// clientFault has the traits of every fault that hits clients.
-const clientFault = hitsClients | traitExclusive | traitOptIn
 
 // applicationFault has the traits of every fault that hits the user's command.
 const applicationFault = hitsApplication | traitExclusive | traitOptIn
 
-// procedureFault has the traits of every procedure. Function planProduction pairs it with a concurrent fault.
-const procedureFault = traitProcedure | traitExclusive | traitOptIn
-
 // has reports whether a fault has a trait.
 func (f *FaultInfo) has(t faultTrait) bool { return f.traits&t != 0 }
 
-// requirement is a capability that the test ensemble must have for a fault to be injectable.
-type requirement int
+// Requirement is a capability that the test ensemble must have for a fault to be injectable.
+type Requirement int
 
 const (
-	needsNothing        requirement = iota
-	needsPartitions                 // the fault needs links between servers that can be partitioned
-	needsPrivateNetwork             // the fault needs a private network that can drop and delay packets
-	troupeFiles                     // the fault needs Troupe's on-disk format
-	needsFaultBinary                // the fault needs a binary built with fault injection: see servers.CheckFaultInjectionBuild
-	needsFaultSocket                // the fault needs test servers: see servers.CheckActorFaults
-	needsCertificates               // the fault needs servers that authenticate each other with certificates
-	sharedMembership                // the fault needs one reconfigurable membership that all servers share
+	needsNothing          Requirement = iota
+	NeedsPartitions                   // the fault needs links between servers that can be partitioned
+	needsPrivateNetwork               // the fault needs a private network that can drop and delay packets
+	troupeFiles                       // the fault needs Troupe's on-disk format
+	NeedsFaultBinary                  // the fault needs a binary built with fault injection: see servers.CheckFaultInjectionBuild
+	NeedsFaultSocket                  // the fault needs test servers: see servers.CheckActorFaults
+	needsCertificates                 // the fault needs servers that authenticate each other with certificates
+	NeedsSharedMembership             // the fault needs one reconfigurable membership that all servers share
 )
 
 // Faults lists every fault with its description, requirement, traits and implementation.
@@ -128,16 +119,16 @@ var Faults = []FaultInfo{
 	{PauseLeader, "SIGSTOP for the leader, whose connections stay open; later SIGCONT", needsNothing, traitPauses, pauseFault(leader)},
 	{PauseFollower, "SIGSTOP for a follower; later SIGCONT", needsNothing, traitPauses, pauseFault(oneFollower)},
 	{PauseAll, "SIGSTOP for all servers; later SIGCONT", needsNothing, traitExclusive | traitPauses, pauseFault(allServers)},
-	{IsolateLeader, "all data between the leader and the other servers is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropBothWays)},
-	{IsolateFollower, "a follower is partitioned from the other servers", needsPartitions, traitSilencesPeers, partitionFault(oneFollower, dropBothWays)},
+	{IsolateLeader, "all data between the leader and the other servers is lost", NeedsPartitions, traitSilencesPeers, partitionFault(leader, dropBothWays)},
+	{IsolateFollower, "a follower is partitioned from the other servers", NeedsPartitions, traitSilencesPeers, partitionFault(oneFollower, dropBothWays)},
 	{IsolateMinority, "several followers are partitioned; the others still have a quorum",
-		needsPartitions, traitSilencesPeers, partitionFault(minority, dropBothWays)},
+		NeedsPartitions, traitSilencesPeers, partitionFault(minority, dropBothWays)},
 	{IsolateMajority, "so many followers are partitioned that the leader loses its quorum",
-		needsPartitions, traitSilencesPeers, partitionFault(majority, dropBothWays)},
-	{BridgePartition, "the network is split into two halves, and only one server reaches both", needsPartitions, traitSilencesPeers, bridgeFault},
-	{DropLeaderInbound, "all data that other servers send to the leader is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropInbound)},
-	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropOutbound)},
-	{FlappingPartition, "a server is cut off and connected again, several times a second", needsPartitions, 0, flapFault},
+		NeedsPartitions, traitSilencesPeers, partitionFault(majority, dropBothWays)},
+	{BridgePartition, "the network is split into two halves, and only one server reaches both", NeedsPartitions, traitSilencesPeers, bridgeFault},
+	{DropLeaderInbound, "all data that other servers send to the leader is lost", NeedsPartitions, traitSilencesPeers, partitionFault(leader, dropInbound)},
+	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", NeedsPartitions, traitSilencesPeers, partitionFault(leader, dropOutbound)},
+	{FlappingPartition, "a server is cut off and connected again, several times a second", NeedsPartitions, 0, flapFault},
 	{PacketDelay, "all packets between servers are delayed by 10 to 100 ms", needsPrivateNetwork, 0, degradeFault(allServers, slowLink)},
 	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", needsPrivateNetwork, 0, delayOneLink},
 	{PacketLoss, "5 to 30 % of all packets between servers are lost", needsPrivateNetwork, 0, degradeFault(allServers, lossyLink)},
@@ -151,38 +142,24 @@ var Faults = []FaultInfo{
 	{RestartStaleServerLast, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started last",
 		needsNothing, traitExclusive, restartOrder(false)},
 	{RollingRestart, "SIGTERM for one server after the other; each is started again before the next", needsNothing, traitExclusive, rollingRestart},
-	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", needsFaultBinary, 0, commandFault(anyServer, slowDisk, diskOK)},
+	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", NeedsFaultBinary, 0, commandFault(anyServer, slowDisk, diskOK)},
 	{DiskFull, "a server's disk is full; the server is started again if it ends",
-		needsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk full"), diskOK)},
+		NeedsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk full"), diskOK)},
 	{DiskError, "syncs of a server's disk fail; the server is started again when it has ended",
-		needsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk error"), diskOK)},
-	{LoseUnsynced, "some or all servers lose power, and all data that was not synced; they are started again", needsFaultBinary, traitExclusive, losePower},
+		NeedsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk error"), diskOK)},
+	{LoseUnsynced, "some or all servers lose power, and all data that was not synced; they are started again", NeedsFaultBinary, traitExclusive, losePower},
 	{ClockForward, "the wall clock of a server jumps forward, by up to two days, and later back",
-		needsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("+"), clockOK)},
-	{ClockBack, "the wall clock of a server jumps back, and later forward", needsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("-"), clockOK)},
-	{PanicActor, "an actor of a server panics, and its supervisor recovers; the server is started again if it ends", needsFaultSocket, 0, panicFault},
-	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", needsFaultSocket, 0, commandFault(anyServer, delayCommand, "")},
-	{DropMessages, "a server loses 1 to 20 frames from other servers", needsFaultBinary, 0, commandFault(anyServer, dropFramesCommand, "")},
-	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", sharedMembership, traitExclusive, demoteFault},
+		NeedsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("+"), clockOK)},
+	{ClockBack, "the wall clock of a server jumps back, and later forward", NeedsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("-"), clockOK)},
+	{PanicActor, "an actor of a server panics, and its supervisor recovers; the server is started again if it ends", NeedsFaultSocket, 0, panicFault},
+	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", NeedsFaultSocket, 0, commandFault(anyServer, delayCommand, "")},
+	{DropMessages, "a server loses 1 to 20 frames from other servers", NeedsFaultBinary, 0, commandFault(anyServer, dropFramesCommand, "")},
+	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", NeedsSharedMembership, traitExclusive, demoteFault},
 	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again",
-		sharedMembership, traitExclusive | traitOptIn, remove},
+		NeedsSharedMembership, traitExclusive | traitOptIn, remove},
 	{RenewCertificates, "all servers get certificates of a new authority while they run, and one is killed and started again (needs --tls)",
 		needsCertificates, traitOptIn, rotateCA},
-	{HangDisk, "the file system with a server's data and log is frozen (needs root and loop devices)", needsNothing, stuckFault, nil},
-	{BlockOutput, "nobody reads a server's standard output and standard error", needsNothing, stuckFault, nil},
-	{StallActor, "a server's actors of one kind are stuck at their next message", needsFaultSocket, stuckFault, nil},
-	{SlowLink, "under a burst of writes, the leader sends at 1 Mbit/s, or a learner receives at 1 to 3 Mbit/s and the leadership is transferred",
-		needsNothing, stuckFault, nil},
-	{SlowActor, "a server's actors of one kind take 300 ms for every message", needsFaultSocket, stuckFault, nil},
-	{IsolateHolder, "recipes: the lock's holder is partitioned from all servers", needsNothing, clientFault, againstHolder(isolateHolder)},
-	{IsolateHolderServer, "recipes: the holder reaches only one follower, which is partitioned from the other servers",
-		needsPartitions, clientFault, againstHolder(isolateHolderServer)},
-	{KillHolder, "recipes: SIGKILL for the holder's troupe lock, but not for its command", needsNothing, clientFault, againstHolder(killHolder)},
-	{PauseHolder, "recipes: SIGSTOP for all processes of the holder; later SIGCONT", needsNothing, clientFault, againstHolder(pauseHolder)},
-	{PauseWrapper, "recipes: SIGSTOP for the holder's troupe lock, but not for its command", needsNothing, clientFault, againstHolder(pauseWrapper)},
-	{LoseReplies, "a command, or recipes: one request in four is applied, but its reply is lost with the connection",
-		needsNothing, clientFault | applicationFault, loseRecipeReplies},
-	{EmptyLock, "recipes: all contenders exit, and start again when the lock's directory is gone", needsNothing, clientFault, emptyLock},
+	{LoseReplies, "a command: one request in four is applied, but its reply is lost with the connection", needsNothing, applicationFault, nil},
 	{ExpireSession, "a command: its clients are disconnected, and their sessions expire at once", needsNothing, applicationFault, nil},
 	{DropConnections, "a command: its connections are closed, and its sessions stay", needsNothing, applicationFault, nil},
 	{ShortPartition, "a command: it reaches no server for a quarter of its session timeout", needsNothing, applicationFault, nil},
@@ -191,48 +168,18 @@ var Faults = []FaultInfo{
 	{LaggingServer, "a command: a session that reads is moved to a follower that lags by 500 ms", needsNothing, applicationFault, nil},
 	{LongOutage, "a command: all servers are down for three session timeouts, and at least 20 s", needsNothing, applicationFault, nil},
 	{PauseClient, "a command: SIGSTOP for its process that seems to lead, until after its session's expiry (needs Linux)", needsNothing, applicationFault, nil},
-	{ReplaceMember, "production: a follower is replaced by a spare machine, and then by its own machine with an empty disk", needsNothing, procedureFault, nil},
-	{Scale, "production: one or two servers are added, and removed again", needsNothing, procedureFault, nil},
-	{RotateCredentials, "production: the quorum secret or the CA is rotated, with troupe reload", needsNothing, procedureFault, nil},
-	{TransferLeadership, "production: leadership is transferred to a follower", needsNothing, procedureFault, nil},
-	{SafeStop, "production: during a fault, a server is stopped if health says that this is safe", needsNothing, procedureFault, nil},
-	{RollBack, "production: some or all servers are rolled back, and upgraded again (needs --previous)", needsNothing, procedureFault, nil},
-	{Repair, "production: a follower loses a file of its log, and troupe repair is run", needsNothing, procedureFault, nil},
-	{UndoDeletion, "production: a deleted subtree is restored from a log or from the backup", needsNothing, procedureFault, nil},
-	{RestoreDrill, "production: a random point of the backup is restored on a spare machine", needsNothing, procedureFault, nil},
-	{Restore, "production: all servers are stopped, and restored to a random point of the backup; sometimes the restore is undone", needsNothing, procedureFault, nil},
-	{FailOver, "production: the standby site takes over from the backup; the next failover goes back", needsNothing, procedureFault, nil},
-	{BulkLoad, "production: a client writes up to 48 MiB of the largest legal values, and a large multi", needsNothing, procedureFault, nil},
-	{RepairRunning, "production: a running server's file or data directory is damaged or deleted, and troupe repair is run", needsNothing, procedureFault, nil},
-	{Diagnose, "production: the diagnostic commands, the web console and the probes are used, and the backup is verified", needsNothing, procedureFault, nil},
-	{EndSession, "production: a client's session is ended with troupe sessions --end", needsNothing, procedureFault, nil},
-}
-
-// workloads returns the values of --workload with which a fault works.
-func (f *FaultInfo) workloads() []string {
-	switch {
-	case f.has(hitsClients):
-		return []string{RecipesWorkload}
-	case f.has(hitsApplication):
-		return nil
-	case f.has(traitProcedure):
-		return []string{ProductionWorkload}
-	case f.has(traitStuck):
-		return []string{RequestsWorkload, ProductionWorkload}
-	}
-	return []string{RequestsWorkload, RecipesWorkload, ProductionWorkload}
 }
 
 func (f *FaultInfo) worksWith(workload string) bool {
-	if workload == applicationWorkload {
-		return f.has(hitsApplication) || slices.Contains(f.workloads(), RequestsWorkload)
+	if r, isRegistered := registered[f.Fault]; isRegistered {
+		return slices.Contains(r.Workloads, workload)
 	}
-	return slices.Contains(f.workloads(), workload)
+	return workload == applicationWorkload || !f.has(hitsApplication)
 }
 
 // needsOwnNetwork reports whether a fault is impossible between proxies.
 func (f *FaultInfo) needsOwnNetwork() bool {
-	return f.has(traitStuck) || f.needs == needsPrivateNetwork || f.needs == sharedMembership
+	return f.needs == needsPrivateNetwork || f.needs == NeedsSharedMembership
 }
 
 // AllFaultNames returns the names of all faults of a workload.
@@ -255,6 +202,9 @@ func (f Fault) info() *FaultInfo {
 	return nil
 }
 
+// Needs returns what an ensemble must have for the fault.
+func (f Fault) Needs() Requirement { return f.info().needs }
+
 // Network is the kind of network between the servers of a run.
 type Network string
 
@@ -269,22 +219,22 @@ const (
 func CheckInjectable(f Fault, target string, n Network) error {
 	info := f.info()
 	switch {
+	case info == nil && slices.Contains(ToolFaults, f):
+		return errToolOnly
 	case info == nil:
 		return errors.New("there is no such fault; see --list")
-	case info.needs == sharedMembership && (target != string(servers.Troupe) || n == ProxyNetwork):
+	case info.needs == NeedsSharedMembership && (target != string(servers.Troupe) || n == ProxyNetwork):
 		return errors.New("needs Troupe's servers, and a network in which a server has the same address for all others, " +
 			"which proxies do not provide")
-	case info.has(traitStuck) && (target != string(servers.Troupe) || n != NamespaceNetwork):
-		return errors.New("needs Troupe's servers, and a network namespace for each (--network lan)")
 	case info.needs == troupeFiles && target != string(servers.Troupe):
 		return errors.New("can damage only the files of Troupe's servers")
-	case slices.Contains([]requirement{needsFaultBinary, needsFaultSocket}, info.needs) && target != string(servers.Troupe):
+	case slices.Contains([]Requirement{NeedsFaultBinary, NeedsFaultSocket}, info.needs) && target != string(servers.Troupe):
 		return errors.New("needs Troupe's servers, which take commands that inject it")
 	case info.needs == needsPrivateNetwork && n != NamespaceNetwork:
 		return errors.New("needs a network of the servers' own (--network lan), which can lose and delay packets")
-	case info.needs == needsPartitions && n == ProxyNetwork && target != string(servers.Troupe):
+	case info.needs == NeedsPartitions && n == ProxyNetwork && target != string(servers.Troupe):
 		return errors.New("ZooKeeper's servers do not form an ensemble again after proxies have held their connections back")
-	case info.needs == needsPartitions && n == LoopbackNetwork:
+	case info.needs == NeedsPartitions && n == LoopbackNetwork:
 		return errors.New("needs a network that can be cut, which loopback cannot")
 	}
 	return nil
@@ -297,12 +247,13 @@ func (o *Options) CheckInjectable(f Fault) error {
 	case err != nil:
 	case f == PauseClient && runtime.GOOS != "linux":
 		err = errors.New("needs Linux, to find the process that has a session")
-	case f == HangDisk:
-		err = volume.CheckSupported(o.Dir)
-	case f.info().needs == needsFaultSocket:
-		err = o.checkFaultSocket()
-	case f.info().needs == needsFaultBinary:
+	case f.info().needs == NeedsFaultSocket:
+		err = servers.CheckActorFaults(o.Binary)
+	case f.info().needs == NeedsFaultBinary:
 		err = servers.CheckFaultInjectionBuild(o.Binary)
+	}
+	if err == nil && o.runner != nil {
+		return o.runner.CheckMachine(o, f)
 	}
 	return err
 }
@@ -317,30 +268,30 @@ func (o *Options) checkFaultOptions(f Fault) error {
 		return errors.New("needs a private network, but a run with a command keeps the machine's network")
 	case err != nil:
 		return err
-	case len(f.info().workloads()) == 0 && o.Workload != applicationWorkload:
+	case f.info().has(hitsApplication) && o.Workload != applicationWorkload:
 		return errors.New("needs a command after --")
 	case !f.info().worksWith(o.Workload):
-		return fmt.Errorf("needs --workload %s", strings.Join(f.info().workloads(), " or "))
+		return fmt.Errorf("needs --workload %s", strings.Join(registered[f].Workloads, " or "))
 	case f == LaggingServer && o.Network == LoopbackNetwork:
 		return errors.New("needs a network that can delay data, which loopback cannot")
-	case f == RollBack && o.PreviousBinary == "":
-		return errors.New("needs the binary of the previous release (--previous)")
-	case f == RenewCertificates && o.Workload == ProductionWorkload:
-		return fmt.Errorf("--workload production has %s instead", RotateCredentials)
-	case f.info().needs == sharedMembership && o.Profile.SelfManaged:
-		return errors.New("needs a static ensemble, and this seed draws a self-managed one")
-	case f.info().needs == needsCertificates && !o.TLS:
+	}
+	if o.runner != nil {
+		if err := o.runner.CheckFault(o, f); err != nil {
+			return err
+		}
+	}
+	if f.Needs() == needsCertificates && !o.TLS {
 		return errors.New("needs servers that authenticate each other with certificates (--tls)")
 	}
 	return nil
 }
 
 // victimSelector picks the servers that a fault hits.
-type victimSelector func(*injector) []int
+type victimSelector func(*Injector) []int
 
-func leader(s *injector) []int { return []int{s.leader} }
+func leader(s *Injector) []int { return []int{s.leader} }
 
-func allServers(s *injector) (all []int) {
+func allServers(s *Injector) (all []int) {
 	for i := range s.Servers {
 		if !slices.Contains(s.offline, i) {
 			all = append(all, i)
@@ -350,23 +301,23 @@ func allServers(s *injector) (all []int) {
 }
 
 // followers returns the indexes of all followers in random order. Observers are not included.
-func followers(s *injector) []int {
+func followers(s *Injector) []int {
 	all := slices.DeleteFunc(allServers(s), func(i int) bool { return i == s.leader || i >= s.voters })
 	s.rnd.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }
 
-func oneFollower(s *injector) []int { return followers(s)[:1] }
+func oneFollower(s *Injector) []int { return followers(s)[:1] }
 
-func minority(s *injector) []int { return followers(s)[:(s.voters-1)/2] }
+func minority(s *Injector) []int { return followers(s)[:(s.voters-1)/2] }
 
-func majority(s *injector) []int {
+func majority(s *Injector) []int {
 	all := followers(s)
 	return all[:min(len(all), s.voters/2+1)]
 }
 
 // anyServer selects a random server, preferably one that no concurrent fault has hit.
-func anyServer(s *injector) []int {
+func anyServer(s *Injector) []int {
 	unhit := slices.DeleteFunc(allServers(s), func(i int) bool { return slices.Contains(s.affected, i) })
 	if len(unhit) == 0 {
 		unhit = allServers(s)
@@ -375,7 +326,7 @@ func anyServer(s *injector) []int {
 }
 
 // randomSubset selects a random, non-empty subset of the servers.
-func randomSubset(s *injector) []int {
+func randomSubset(s *Injector) []int {
 	all := slices.DeleteFunc(s.rnd.Perm(len(s.Servers)), func(i int) bool { return slices.Contains(s.offline, i) })
 	return all[:1+s.rnd.IntN(len(all))]
 }
@@ -383,11 +334,11 @@ func randomSubset(s *injector) []int {
 // dropBothWays, in and out are the directions in which a partition drops traffic.
 var dropBothWays, dropInbound, dropOutbound = [2]bool{true, true}, [2]bool{true, false}, [2]bool{false, true}
 
-func slowLink(s *injector) lan.LinkQuality {
-	d := s.randomDuration(10*time.Millisecond, 100*time.Millisecond)
+func slowLink(s *Injector) lan.LinkQuality {
+	d := s.RandomDuration(10*time.Millisecond, 100*time.Millisecond)
 	return lan.LinkQuality{Delay: d, Jitter: d / 2}
 }
 
-func lossyLink(s *injector) lan.LinkQuality {
+func lossyLink(s *Injector) lan.LinkQuality {
 	return lan.LinkQuality{Loss: 0.05 + 0.25*s.rnd.Float64()}
 }

@@ -89,8 +89,8 @@ func isWrongAnswer(err error) bool {
 	return hasCode || errors.Is(err, client.ErrProtocol)
 }
 
-// pollInterval is the time between two polls of the servers.
-const pollInterval = 100 * time.Millisecond
+// PollInterval is the time between two polls of the servers.
+const PollInterval = 100 * time.Millisecond
 
 // awaitSessions waits up to expiryTime until all servers list the same sessions, and their number equals want. It
 // returns each server's session ids by address, even if they still differ.
@@ -109,7 +109,7 @@ func awaitSessions(ctx context.Context, addrs []string, want int) (all map[strin
 		if done || time.Now().After(late) {
 			return all, nil // differing session lists are reported later, by the check named "equal"
 		}
-		if err := servers.Sleep(ctx, pollInterval); err != nil {
+		if err := servers.Sleep(ctx, PollInterval); err != nil {
 			return nil, err
 		}
 	}
@@ -141,7 +141,7 @@ func awaitExpiry(ctx context.Context, conn *client.Conn, ops []history.Op) (left
 		if len(left) == 0 || time.Now().After(late) {
 			return left, nil
 		}
-		if err := servers.Sleep(ctx, pollInterval); err != nil {
+		if err := servers.Sleep(ctx, PollInterval); err != nil {
 			return nil, err
 		}
 	}

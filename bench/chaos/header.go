@@ -34,7 +34,7 @@ func (h *Header) versions() string {
 }
 
 // fillHeader completes a report whose run has lasted for the given time.
-func (o *Options) fillHeader(ctx context.Context, d *document, lasted time.Duration) {
+func (o *Options) fillHeader(ctx context.Context, d *Document, lasted time.Duration) {
 	*d.Header = Header{Verdict: d.outcome().verdict(), Version: version.Number, ServerVersion: o.serverVersion(ctx),
 		Repeat: o.repeatCommand(lasted), Checks: d.checks}
 	if o.LeftOut != nil {
@@ -42,9 +42,9 @@ func (o *Options) fillHeader(ctx context.Context, d *document, lasted time.Durat
 	}
 }
 
-// FillHeader completes the report of a segment of the workload "production".
+// FillHeader completes the report of a part of a longer run.
 func (r *Report) FillHeader(ctx context.Context, o *Options, lasted time.Duration) {
-	o.fillHeader(ctx, r.document(), lasted)
+	o.fillHeader(ctx, r.Document(), lasted)
 }
 
 // serverVersion returns "" if the servers run this binary.
@@ -65,10 +65,10 @@ func (o *Options) serverVersion(ctx context.Context) string {
 // repeatCommand returns the command that repeats a run's schedule.
 func (o *Options) repeatCommand(lasted time.Duration) string {
 	span := o.Duration
-	if o.Workload == ProductionWorkload { // it ends by the clock, so allow for a machine of half the speed
+	if o.EndsByClock { // allow for a machine of half the speed
 		span = max(span, (2 * lasted).Round(time.Second))
 	}
-	words := append([]string{shellword.Quote(os.Args[0]), "chaos"}, o.repeatFlags...)
+	words := slices.Concat([]string{shellword.Quote(os.Args[0])}, o.subcommand, o.repeatFlags)
 	if o.Target != string(servers.Troupe) {
 		words = append(words, "--target", o.Target)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestFlagsToRepeat_QuotesForTheShell(t *testing.T) {
-	flags := New(nil, nil).Flags()
+	flags := New(nil).Flags()
 	if err := flags.Parse([]string{"--seed=3", "--faults=scale,loss", "--binary=/it's here", "--tls"}); err != nil {
 		t.Fatal(err)
 	}

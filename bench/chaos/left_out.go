@@ -58,7 +58,7 @@ func (o *Options) injectableFaults(check func(*Options, Fault) error) (faults []
 }
 
 // noteUnusedFaults notes the faults that a finished run has not injected, except those that the user has excluded.
-func (o *Options) noteUnusedFaults(d *document) {
+func (o *Options) noteUnusedFaults(d *Document) {
 	for _, f := range AllFaultNames(o.Workload) {
 		switch {
 		case slices.ContainsFunc(d.events, func(e FaultEvent) bool { return e.Fault == f || e.ConcurrentFault == f }):

@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
 
 	"troupe/bench/checks"
@@ -16,33 +17,39 @@ type listEntry struct {
 	Group       string `json:"group,omitempty"` // of a check: the runs that it applies to
 }
 
-func listChecks() (all []listEntry) {
-	add := func(group string, members []checks.Check) {
-		for _, c := range members {
-			all = append(all, listEntry{Name: c.Name, Description: c.Guarantee, Group: group})
+// CheckGroup is a heading of --list, and its checks.
+type CheckGroup struct {
+	Title  string
+	Checks []checks.Check
+}
+
+func listChecks(extension Extension) (all []listEntry) {
+	groups := []CheckGroup{{Title: "further checks of a command", Checks: applicationChecks}, {Title: "checks of a command with --service", Checks: serviceChecks}}
+	if extension != nil {
+		groups = extension.Checks()
+	}
+	for _, group := range slices.Insert(groups, 0, CheckGroup{Title: "checks", Checks: checks.AllChecks}) {
+		for _, c := range group.Checks {
+			all = append(all, listEntry{Name: c.Name, Description: c.Guarantee, Group: group.Title})
 		}
 	}
-	add("checks", checks.AllChecks)
-	add("further checks of a command", applicationChecks)
-	add("checks of a command with --service", serviceChecks)
-	add(fmt.Sprintf("further checks of the faults %s, %s, %s, %s and %s", HangDisk, BlockOutput, StallActor, SlowLink, SlowActor), stuckChecks)
-	add("checks of --workload recipes", recipeChecks)
-	add("further checks of --workload production", productionChecks)
 	return all
 }
 
-func printList(w io.Writer, asJSON bool) error {
+func printList(w io.Writer, extension Extension, asJSON bool) error {
 	var faults []listEntry
 	for _, f := range Faults {
-		faults = append(faults, listEntry{Name: string(f.Fault), Description: f.Description})
+		if extension == nil || !f.has(hitsApplication) {
+			faults = append(faults, listEntry{Name: string(f.Fault), Description: f.Description})
+		}
 	}
 	if asJSON {
-		return report.PrintJSON(w, true, map[string][]listEntry{"faults": faults, "checks": listChecks()})
+		return report.PrintJSON(w, true, map[string][]listEntry{"faults": faults, "checks": listChecks(extension)})
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "faults")
 	group := ""
-	for _, entry := range append(faults, listChecks()...) {
+	for _, entry := range append(faults, listChecks(extension)...) {
 		if entry.Group != group {
 			group = entry.Group
 			fmt.Fprintf(t, "\n%s\n", group)

@@ -8,7 +8,6 @@ import (
 	"regexp"
 
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers/alarms"
 )
 
 // BugPattern matches log lines that indicate a bug in the server. Other actor panics may be caused by an injected
@@ -46,20 +45,4 @@ func FindBugs(file string) (found []string, err error) {
 		}
 	}
 	return found, errors.Join(lines.Err(), f.Close())
-}
-
-// AlarmsOf returns the alarms that a fault or procedure explains on the servers that it hits. None explains a split brain,
-// lost writes or a digest mismatch, since none causes one.
-func AlarmsOf(f Fault) []string {
-	switch f {
-	case PauseLeader, PauseFollower, PauseAll:
-		return alarms.OfStall
-	case DiskSlow, DelayActor, HangDisk, StallActor, SlowActor:
-		return alarms.OfStuck
-	case DiskFull, DiskError, LoseUnsynced, TruncateFollowerWAL, CorruptFollowerWAL, Repair, RepairRunning:
-		return alarms.OfDiskFault
-	case PanicActor:
-		return alarms.OfPanic
-	}
-	return nil
 }

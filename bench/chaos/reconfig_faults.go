@@ -22,7 +22,7 @@ const (
 )
 
 // demoteFault is a fault that makes a follower an observer; the repair makes it a follower again.
-func demoteFault(s *injector) error {
+func demoteFault(s *Injector) error {
 	v := s.victims(oneFollower)[0]
 	role := func(from, to string) func([]string) []string {
 		return func(list []string) []string {
@@ -37,7 +37,7 @@ func demoteFault(s *injector) error {
 }
 
 // remove is a fault that removes a follower from the membership and kills it. The repair restarts it and adds it again.
-func remove(s *injector) error {
+func remove(s *Injector) error {
 	v, line := s.victims(oneFollower)[0], ""
 	s.starts = append(s.starts, func() error {
 		return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, v), s.reconfigure(func(list []string) []string {
@@ -55,17 +55,17 @@ func remove(s *injector) error {
 		}
 		return list
 	})
-	return errors.Join(err, s.terminate(syscall.SIGTERM, v))
+	return errors.Join(err, s.Terminate(syscall.SIGTERM, v))
 }
 
 // memberIndex is the index of a server's line in a list of servers, or -1.
-func (s *injector) memberIndex(server int, list []string) int {
+func (s *Injector) memberIndex(server int, list []string) int {
 	return slices.IndexFunc(list, func(line string) bool { return strings.HasPrefix(line, fmt.Sprintf("server.%d=", server+1)) })
 }
 
 // reconfigure changes the membership. It tries each server in turn until one succeeds, because other faults may be
 // active.
-func (s *injector) reconfigure(change func([]string) []string) (err error) {
+func (s *Injector) reconfigure(change func([]string) []string) (err error) {
 	ctx, cancel := context.WithTimeout(s.ctx, 30*time.Second)
 	defer cancel()
 	for {

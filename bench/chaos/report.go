@@ -17,6 +17,14 @@ import (
 	"troupe/bench/internal/report"
 )
 
+// Some names of checks.AllChecks.
+const (
+	CheckReturns = "returns"
+	CheckSound   = "sound"
+	CheckPresent = "present"
+	checkExpiry  = "passing"
+)
+
 // Report holds the results of a chaos run.
 type Report struct {
 	Header
@@ -33,12 +41,12 @@ type Report struct {
 	TotalOutage        time.Duration              `json:"withoutWrites"` // the sum of the gaps between writes that exceed minOutage
 	Application        *ApplicationResult         `json:"application,omitempty"`
 
-	ops                []history.Op
-	addrs              []string // of the servers
-	allServedAtEnd     bool     // all servers served at the end, so that their trees could be read
-	appliedStuckChecks []string
-	checksExpiry       bool
-	minOutage          time.Duration // shorter gaps may be due to the sessions' pace
+	ops            []history.Op
+	addrs          []string       // of the servers
+	allServedAtEnd bool           // all servers served at the end, so that their trees could be read
+	observedChecks []checks.Check // those that the faults' own clients have applied
+	checksExpiry   bool
+	minOutage      time.Duration // shorter gaps may be due to the sessions' pace
 }
 
 // FaultStats holds the median and maximum write outage and recovery time for one kind of fault, in milliseconds.
@@ -102,12 +110,17 @@ func (r *Report) addRow(name Fault, belongs func(FaultEvent) bool) {
 	r.StatsByFault = append(r.StatsByFault, row)
 }
 
-// addStuckResults adds what the stuck faults have checked.
-func (r *Report) addStuckResults() {
+// addObservations adds what the faults' own clients have checked.
+func (r *Report) addObservations() {
 	for _, event := range r.FaultEvents {
-		if event.Stuck != nil {
-			r.Violations = append(r.Violations, event.Stuck.Violations...)
-			r.appliedStuckChecks = union(r.appliedStuckChecks, event.Stuck.Applied...)
+		if event.Observed == nil {
+			continue
+		}
+		r.Violations = append(r.Violations, event.Observed.Violations...)
+		for _, c := range event.Observed.Applied {
+			if !slices.ContainsFunc(r.observedChecks, func(known checks.Check) bool { return known.Name == c.Name }) {
+				r.observedChecks = append(r.observedChecks, c)
+			}
 		}
 	}
 }
@@ -126,17 +139,17 @@ func (r *Report) addApplication(app *ApplicationResult) {
 
 func needsHistory(check string) bool { return check != CheckReturns && check != CheckSound }
 
-func (r *Report) document() *document {
+func (r *Report) Document() *Document {
 	t := timeline{duration: r.Duration, events: r.FaultEvents}
 	overview := []chart.Chart{t.faultChart(), t.leaderChart(r.Servers, r.LeaderObservations)}
-	results := checkResults(r.listedChecks(), r.Violations, r.whySkipped)
+	results := CheckResults(r.listedChecks(), r.Violations, r.whySkipped)
 	if r.Application != nil && r.Application.Service != nil {
 		r.Application.Service.markDoubts(results)
 	}
-	return &document{
+	return &Document{
 		Header: &r.Header,
 		summary: fmt.Sprintf("%s, %d servers, seed %d: %.0f s, %s, %d operations done, %d unknown, %d not done", r.Target, r.Servers,
-			r.Seed, r.Duration.Seconds(), plural(len(r.FaultEvents), "fault"), r.OpCounts[string(history.Succeeded)]+r.OpCounts[string(history.Refused)],
+			r.Seed, r.Duration.Seconds(), Plural(len(r.FaultEvents), "fault"), r.OpCounts[string(history.Succeeded)]+r.OpCounts[string(history.Refused)],
 			r.OpCounts[string(history.Unknown)], r.OpCounts[string(history.NotApplied)]),
 		checks:      results,
 		violations:  r.Violations,
@@ -174,15 +187,20 @@ func (r *Report) notes() (notes []string) {
 	return notes
 }
 
-// listedChecks returns the checks of every run, those of the stuck faults that were applied, and those of a command.
+// listedChecks returns the checks of every run, those that faults have applied, and those of a command.
 func (r *Report) listedChecks() []checks.Check {
-	wasSkipped := func(c checks.Check) bool { return !slices.Contains(r.appliedStuckChecks, c.Name) }
-	all := slices.Concat(checks.AllChecks, slices.DeleteFunc(slices.Clone(stuckChecks), wasSkipped))
+	all := slices.Concat(checks.AllChecks, r.observedChecks)
 	if r.Application != nil {
 		all = append(all, r.Application.listedChecks()...)
 	}
 	return all
 }
+
+// Operations returns the number of operations in the history.
+func (r *Report) Operations() int { return len(r.ops) }
+
+// HasApplied reports whether the run could apply one of checks.AllChecks.
+func (r *Report) HasApplied(c checks.Check) bool { return r.whySkipped(c) == "" }
 
 func (r *Report) whySkipped(c checks.Check) string {
 	switch {
@@ -207,7 +225,7 @@ func (r *Report) whySkipped(c checks.Check) string {
 func (r *Report) Save(dir string) error {
 	err := errors.Join(
 		save(filepath.Join(dir, "history.jsonl"), func(w io.Writer) error { return write(w, r.ops) }),
-		saveSummary(dir, r),
+		SaveSummary(dir, r),
 		os.MkdirAll(filepath.Join(dir, "jepsen", "registers"), 0o755))
 	for name, write := range checks.JepsenHistoryWriters(r.ops) {
 		err = errors.Join(err, save(filepath.Join(dir, "jepsen", name), write))

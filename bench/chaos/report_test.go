@@ -115,7 +115,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 		t.Errorf("spans = %+v, want %+v", got, want)
 	}
 	for i, want := range []string{"holds", "not checked: not all servers served at the end"} {
-		if got := checkResults([]checks.Check{{NeedsFinalState: i == 1}}, nil, r.whySkipped)[0].Result; got != want {
+		if got := CheckResults([]checks.Check{{NeedsFinalState: i == 1}}, nil, r.whySkipped)[0].Result; got != want {
 			t.Errorf("the verdict is %q, want %q", got, want)
 		}
 	}
@@ -173,7 +173,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 
 // TestInjector_RestartsKilledServerOnce: a server that two concurrent faults have killed is restarted only once.
 func TestInjector_RestartsKilledServerOnce(t *testing.T) {
-	s := &injector{}
+	s := &Injector{}
 	if got := s.claimRunning([]int{1, 2}); !slices.Equal(got, []int{1, 2}) {
 		t.Errorf("got %v, want [1 2]", got)
 	}

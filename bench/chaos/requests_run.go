@@ -11,7 +11,6 @@ import (
 
 	"troupe/bench/checks"
 	"troupe/bench/internal/history"
-	"troupe/bench/internal/library"
 	"troupe/bench/internal/mesh"
 	"troupe/bench/internal/report"
 	"troupe/bench/servers"
@@ -25,7 +24,7 @@ type requestsRun struct {
 	options  *Options
 	ensemble *mesh.Ensemble
 	workload *history.Workload
-	damaged  map[int]bool // see injector.damaged
+	damaged  map[int]bool // see Injector.damaged
 	events   []FaultEvent
 	usage    []ResourceSample
 	failure  error // why the ensemble has not recovered
@@ -78,7 +77,7 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 	}
 	r := NewReport(o, run.events, run.usage, evidence)
 	r.addrs = addrs
-	r.addStuckResults()
+	r.addObservations()
 	r.addApplication(app)
 	return r, nil
 }
@@ -105,14 +104,10 @@ func (r *requestsRun) runSteps(ctx context.Context) error {
 
 func (r *requestsRun) runStep(ctx context.Context, step FaultStep) (FaultEvent, error) {
 	o := r.options
-	if !step.Fault.info().has(traitStuck) {
-		return o.RunStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step)
+	if _, isRegistered := registered[step.Fault]; isRegistered {
+		return o.RunRegisteredStep(ctx, LoadedEnsemble{Ensemble: r.ensemble, Load: r.workload, Damaged: r.damaged, Events: r.events}, step)
 	}
-	scenario := o.DrawScenario(step, r.events)
-	r.workload.SetPaused(!scenario.Busy)
-	defer r.workload.SetPaused(false)
-	libraries := library.Options{Servers: r.ensemble.Addrs(0), User: AppUser, Password: AppPassword}
-	return o.RunStuckStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step, scenario, libraries)
+	return o.RunStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step)
 }
 
 func (r *requestsRun) sample(ctx context.Context) error {
@@ -162,15 +157,15 @@ func (r *requestsRun) printServerFault(ctx context.Context, event FaultEvent) er
 	hasEnded := pollUntil(ctx, history.SessionTimeout, func() bool { return r.workload.History.LastWriteAt() > event.RecoveredAt })
 	ops, done := r.workload.History.Since(event.InjectedAt)
 	effect := "no write for " + milliseconds(event.writeOutage(ops))
-	if event.Stuck != nil {
-		effect = event.Stuck.Summary()
+	if event.Observed != nil {
+		effect = event.Observed.Summary
 	} else if !hasEnded {
 		effect = "writes have not resumed"
 	}
 	if event.Fault == KillLeader && event.ConcurrentFault == "" && len(event.AffectedServers) == 1 {
 		killed := r.ensemble.Addrs(0)[event.AffectedServers[0]-1]
 		recent, _ := r.workload.History.Since(event.InjectedAt - longestCalm) // earlier requests show each session's server
-		effect += fmt.Sprintf(", %s of other servers disconnected", plural(countDisconnected(recent, killed, event.InjectedAt), "client"))
+		effect += fmt.Sprintf(", %s of other servers disconnected", Plural(countDisconnected(recent, killed, event.InjectedAt), "client"))
 	}
 	notes := ""
 	if event.Detail != "" {

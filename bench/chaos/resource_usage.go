@@ -25,7 +25,7 @@ func (o *Options) SampleUsage(ctx context.Context, e *mesh.Ensemble, at time.Dur
 	u.At, u.ServerUsage = at, make([]servers.ResourceUsage, len(e.Servers))
 	for i, s := range e.Servers {
 		for u.ServerUsage[i], err = s.ResourceUsage(ctx); err != nil; u.ServerUsage[i], err = s.ResourceUsage(ctx) {
-			if late := servers.Sleep(ctx, pollInterval); late != nil {
+			if late := servers.Sleep(ctx, PollInterval); late != nil {
 				return u, fmt.Errorf("server.%d: %w", i+1, err)
 			}
 		}

@@ -26,7 +26,7 @@ var ErrNotPassed = errors.New("the run has not passed")
 // the logs of such a run are kept.
 var (
 	filesOfPassedRun      = []string{"report.txt", "report.json", "report.html"}
-	filesOfInterruptedRun = []string{"server.log", OperatorLog, BackupLog}
+	filesOfInterruptedRun = []string{"server.log"}
 )
 
 // series is all runs of one command.
@@ -35,6 +35,7 @@ type series struct {
 	rounds     int
 	keep       bool // keep all files of every run
 	printsJSON bool
+	extension  Extension // nil in troupe chaos
 }
 
 // seriesResult is the output of --json.
@@ -139,14 +140,14 @@ func (s series) runOnce(ctx context.Context, o Options, out io.Writer, result *s
 	r, err := o.runWorkload(ctx)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return outcome{interrupted: true}, s.prune(o.Dir, filesOfInterruptedRun)
+		return outcome{interrupted: true}, s.prune(o.Dir, slices.Concat(filesOfInterruptedRun, o.Logs))
 	case err != nil:
 		return outcome{}, err
 	}
 	if requests, is := r.(*Report); is {
 		result.comparison.Reports = append(result.comparison.Reports, requests)
 	}
-	d := r.document()
+	d := r.Document()
 	o.noteUnusedFaults(d)
 	o.fillHeader(ctx, d, time.Since(began))
 	result.Runs = append(result.Runs, runResult{Header: *d.Header, Dir: o.Dir})
@@ -157,17 +158,11 @@ func (s series) runOnce(ctx context.Context, o Options, out io.Writer, result *s
 	return found, s.prune(o.Dir, filesOfPassedRun)
 }
 
-// resolvePaths makes the binaries' paths and the class path absolute, and replaces Dir with a new directory in it.
+// resolvePaths makes the binary's path and the class path absolute, and replaces Dir with a new directory in it.
 func (o *Options) resolvePaths() (err error) {
 	o.Binary, err = binaryPath(o.Binary)
 	if err != nil {
 		return err
-	}
-	if o.PreviousBinary != "" {
-		o.PreviousBinary, err = filepath.Abs(o.PreviousBinary)
-		if err != nil {
-			return err
-		}
 	}
 	entries := filepath.SplitList(o.ClassPath)
 	for i, entry := range entries {
@@ -193,8 +188,10 @@ func (o *Options) resolvePaths() (err error) {
 func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int, checkFault func(*Options, Fault) error) (_ Options, err error) {
 	o.Target = s.targets[i%len(s.targets)]
 	o.Seed += uint64(i / len(s.targets))
-	if o.Workload == ProductionWorkload {
-		o.drawProfile(cmd.Flags().Changed)
+	if s.extension != nil {
+		if o.runner, err = s.extension.NewRunner(&o, cmd.Flags().Changed); err != nil {
+			return o, err
+		}
 	}
 	o.repeatFlags = flagsToRepeat(cmd.Flags())
 	o.LeftOut = &omissions{}
@@ -209,16 +206,15 @@ func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int, checkFault fu
 }
 
 // runWorkload performs one run.
-func (o Options) runWorkload(ctx context.Context) (r runReport, err error) {
-	repeat := ""
-	switch o.Workload {
-	case RecipesWorkload:
-		r, err = RunRecipes(ctx, o)
-	case ProductionWorkload:
-		r, err = o.runProduction(ctx, o)
-		repeat = ". To repeat it: " + o.repeatCommand(0)
-	default:
+func (o Options) runWorkload(ctx context.Context) (r RunReport, err error) {
+	if o.runner != nil {
+		r, err = o.runner.Run(ctx, o)
+	} else {
 		r, err = Run(ctx, o)
+	}
+	repeat := ""
+	if o.EndsByClock {
+		repeat = ". To repeat it: " + o.repeatCommand(0)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; the files of the run are in %s%s", err, o.Dir, repeat)

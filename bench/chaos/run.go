@@ -15,6 +15,12 @@ import (
 	"troupe/bench/servers/lan"
 )
 
+// The workloads of troupe chaos.
+const (
+	RequestsWorkload    = "requests"    // sessions that record their requests; see Run
+	applicationWorkload = "application" // "requests" beside the user's command, which selects it
+)
+
 // Options configure a chaos run.
 type Options struct {
 	Target    string // troupe or apache
@@ -48,33 +54,18 @@ type Options struct {
 	completesRound bool          // the faults outlast Duration until each of the application's has had its effect
 	runCommand     CommandRunner
 
-	StuckWords  []string      // narrow the draw of a StuckScenario: see stuckWords
-	StuckActors []string      // the kinds of actors that StallActor hits; all if empty
-	MaxPause    time.Duration // how long a stuck server may keep the others from taking writes
-	stuck       stuckSetup
-
-	Workload       string          // RequestsWorkload, RecipesWorkload or ProductionWorkload
-	Holders        int             // the number of client machines of the workload "recipes"
-	SessionTimeout time.Duration   // of the commands on those machines
-	recipes        *RecipeWorkload // set while that workload runs
-	RecipeFlags    []string        // further flags of its commands
-	maxLockHold    time.Duration   // the longest time for which a holder keeps the lock, unless it is pinned
-
-	PreviousBinary string  // path of the previous release's binary, for the workload "production"
-	ManualProfile  bool    // that workload is configured like the manual's production ensemble
-	Profile        Profile // the configuration of that workload
-	runProduction  ProductionRunner
-	Sites          Sites        // set while that workload runs
-	RetryStart     StartRetrier // set while that workload runs
-	AwaitVoters    VoterWaiter  // set while that workload runs a self-managed ensemble
-	repeatFlags    []string     // the flags that the user has given, and that a repetition of the run needs
+	Workload    string   // RequestsWorkload, or one of an Extension
+	subcommand  []string // the words between the program and the flags
+	repeatFlags []string // the flags that the user has given, and that a repetition of the run needs
+	runner      Runner   // nil without an Extension
+	Hooks
 }
 
 // Defaults returns the default options of "troupe chaos".
 func Defaults() Options {
 	o := Options{Target: string(servers.Troupe), Voters: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
 		Network: NamespaceNetwork, RecoveryTimeout: time.Minute, Grace: time.Minute, JVMHeap: "1g", Progress: io.Discard,
-		Workload: RequestsWorkload, Holders: 3, SessionTimeout: 6 * time.Second, maxLockHold: 200 * time.Millisecond, MaxPause: 20 * time.Second}
+		Workload: RequestsWorkload, subcommand: []string{"chaos"}}
 	for _, f := range Faults {
 		if !f.has(traitOptIn) {
 			o.Faults = append(o.Faults, f.Fault)
@@ -91,23 +82,14 @@ func (o *Options) check() error {
 	}
 	wrong.CheckRange("servers", o.Voters, 3, 9)
 	wrong.CheckRange("observers", o.Observers, 0, 9)
-	if o.Workload == RecipesWorkload || o.Workload == ProductionWorkload {
-		wrong.CheckRange("holders", o.Holders, 2, 100)
-	}
-	if o.Workload == ProductionWorkload && o.Target != string(servers.Troupe) {
-		wrong = append(wrong, errors.New("--workload production needs Troupe's servers"))
-	}
-	if o.Workload == ProductionWorkload && o.Network != NamespaceNetwork {
-		wrong = append(wrong, errors.New("--workload production needs a network namespace for each machine (--network lan)"))
-	}
 	if o.TLS && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe's servers can have certificates here"))
 	}
 	if o.LinearizableReads && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe has linearizable reads"))
 	}
-	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 || o.SessionTimeout <= 0 {
-		wrong = append(wrong, errors.New("time, sessions, pace, patience and session timeout must be positive"))
+	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 {
+		wrong = append(wrong, errors.New("time, sessions, pace and patience must be positive"))
 	}
 	if o.Grace < 0 {
 		wrong = append(wrong, errors.New("--grace must not be negative"))
@@ -120,7 +102,10 @@ func (o *Options) check() error {
 			wrong = append(wrong, fmt.Errorf("fault %s: %w", f, err))
 		}
 	}
-	return errors.Join(append(wrong, o.checkStuckOptions()...)...)
+	if o.runner != nil {
+		wrong = append(wrong, o.runner.CheckOptions(o))
+	}
+	return errors.Join(wrong...)
 }
 
 // Run injects faults into an ensemble and checks the history that its clients have recorded. Violations, including a
@@ -139,22 +124,18 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	if err := o.check(); err != nil {
 		return err
 	}
-	injectsInProcess := slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info() != nil && f.info().needs == needsFaultBinary })
-	if injectsInProcess && slices.Contains(o.Faults, RollBack) && servers.CheckFaultInjectionBuild(o.PreviousBinary) != nil {
-		return errors.New("the faults also hit rolled-back servers: build the binary of --previous with -tags faults too")
-	}
 	if o.Target == string(servers.Apache) && o.ClassPath == "" {
 		if err := servers.CheckInstalled(servers.Apache); err != nil {
 			return err
 		}
 	}
-	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
+	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: o.EnsembleDir(),
 		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...),
 		JVMHeap: o.JVMHeap, ClassPath: o.ClassPath}}
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superDigestLine, expiryCheckLine)
 		spec.Binary = o.Binary
-	} else if o.Workload == RecipesWorkload || o.Workload == applicationWorkload {
+	} else if o.Workload != RequestsWorkload {
 		spec.Args = []string{"-D" + expiryCheckLine}
 	}
 	if o.LinearizableReads { // added first, so that --config can override the setting to show that the check then fails
@@ -167,12 +148,10 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	if o.TLS {
 		spec.PerServerConfig = func(i int) []string { return TLSLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
 	}
-	defer func() { err = errors.Join(err, o.unmountVolumes()) }()
-	if err := o.MountVolumes(spec.Dir); err != nil {
-		return err
-	}
 	spec.AdjustSpec = func(_ int, server *servers.ServerSpec) {
-		server.Output = o.stuck.output
+		if o.ServerOutput != nil {
+			server.Output = o.ServerOutput()
+		}
 		server.FaultSocket = o.UsesFaultSocket()
 	}
 	spec.Partitionable = o.Network != LoopbackNetwork
@@ -211,11 +190,14 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	return test(e)
 }
 
+// EnsembleDir returns the directory that has those of the servers.
+func (o *Options) EnsembleDir() string { return filepath.Join(o.Dir, "servers") }
+
 // RunStep injects one step of the fault plan, repairs it, and waits until all servers serve.
 func (o *Options) RunStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
-	in, err := o.newInjector(ctx, e, damaged, s.Seed)
+	in, err := o.NewInjector(ctx, e, damaged, s.Seed)
 	if err != nil {
 		return event, err
 	}
@@ -241,14 +223,14 @@ func ServerNumbers(indexes []int) (numbers []int) {
 }
 
 // run injects the faults of a step, and waits until the step's duration has passed. It does not repair them.
-func (s *injector) run(step FaultStep) error {
-	if err := step.Fault.info().inject(s); err != nil || step.ConcurrentFault == "" {
+func (s *Injector) run(step FaultStep) error {
+	if err := s.Inject(step.Fault); err != nil || step.ConcurrentFault == "" {
 		return errors.Join(err, servers.Sleep(s.ctx, step.Duration))
 	}
 	if err := servers.Sleep(s.ctx, step.Duration/3); err != nil {
 		return err
 	}
-	if err := step.ConcurrentFault.info().inject(s); err != nil {
+	if err := s.Inject(step.ConcurrentFault); err != nil {
 		return err
 	}
 	return servers.Sleep(s.ctx, step.Duration-step.Duration/3)

@@ -53,7 +53,7 @@ func dumpExpecting(ctx context.Context, addr string, sessions []application.Sess
 		return first, err
 	}
 	second, err := dumpSessions(ctx, addr)
-	first.ids = union(first.ids, second.ids...)
+	first.ids = Union(first.ids, second.ids...)
 	slices.Sort(first.ids)
 	return first, err
 }

@@ -20,7 +20,7 @@ type outcome struct {
 	unmet              []Fault  // the application's faults that it has met in no run
 }
 
-func (d *document) outcome() outcome {
+func (d *Document) outcome() outcome {
 	o := outcome{faults: len(d.events), hasApplication: d.application != nil}
 	if o.hasApplication {
 		o.unmet = d.application.Unmet
@@ -39,7 +39,7 @@ func (d *document) outcome() outcome {
 		if isApplicationCheck(v.CheckName) {
 			o.applicationFailure = cmp.Or(o.applicationFailure, v.Description)
 		} else {
-			o.violated = union(o.violated, v.CheckName)
+			o.violated = Union(o.violated, v.CheckName)
 		}
 	}
 	return o
@@ -47,8 +47,8 @@ func (d *document) outcome() outcome {
 
 func (o *outcome) add(run outcome) {
 	o.faults += run.faults
-	o.applied = union(o.applied, run.applied...)
-	o.violated = union(o.violated, run.violated...)
+	o.applied = Union(o.applied, run.applied...)
+	o.violated = Union(o.violated, run.violated...)
 	o.interrupted = o.interrupted || run.interrupted
 	if !o.hasApplication {
 		o.unmet = slices.Clone(run.unmet)
@@ -56,7 +56,7 @@ func (o *outcome) add(run outcome) {
 	o.unmet = slices.DeleteFunc(o.unmet, func(f Fault) bool { return !slices.Contains(run.unmet, f) })
 	o.hasApplication = o.hasApplication || run.hasApplication
 	o.applicationFailure = cmp.Or(o.applicationFailure, run.applicationFailure)
-	o.doubts = union(o.doubts, run.doubts...)
+	o.doubts = Union(o.doubts, run.doubts...)
 }
 
 func (o outcome) unmetClause() string {
@@ -81,8 +81,8 @@ func (o outcome) hasFailed() bool { return len(o.violated) > 0 || o.applicationF
 
 // verdict returns the outcome in one sentence, without a full stop.
 func (o outcome) verdict() string {
-	kept := fmt.Sprintf("the ensemble kept all %d checked guarantees under %s", len(o.applied), plural(o.faults, "fault"))
-	violated := fmt.Sprintf("the ensemble violated %s (%s)", plural(len(o.violated), "guarantee"), strings.Join(o.violated, ", "))
+	kept := fmt.Sprintf("the ensemble kept all %d checked guarantees under %s", len(o.applied), Plural(o.faults, "fault"))
+	violated := fmt.Sprintf("the ensemble violated %s (%s)", Plural(len(o.violated), "guarantee"), strings.Join(o.violated, ", "))
 	switch {
 	case len(o.violated) > 0 && o.applicationFailure != "":
 		return fmt.Sprintf("FAILED: %s, which may be why %s", violated, o.applicationFailure)
@@ -100,7 +100,7 @@ func (o outcome) verdict() string {
 	return "PASSED: " + kept
 }
 
-func union[T comparable](set []T, names ...T) []T {
+func Union[T comparable](set []T, names ...T) []T {
 	for _, name := range names {
 		if !slices.Contains(set, name) {
 			set = append(set, name)
@@ -109,7 +109,7 @@ func union[T comparable](set []T, names ...T) []T {
 	return set
 }
 
-func plural(n int, noun string) string {
+func Plural(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}

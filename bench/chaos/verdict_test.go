@@ -14,14 +14,19 @@ import (
 func TestVerdict_CountsOnlyAppliedChecksAndNeverHidesAViolation(t *testing.T) {
 	o := Defaults()
 	oneFault := []FaultEvent{{Fault: KillLeader}}
-	passed := (&RecipeReport{Events: oneFault}).document().outcome()
-	failed := NewReport(&o, oneFault, nil, &checks.RunRecord{RecoveryErr: errors.New("stuck")}).document().outcome()
+	outcomeOf := func(events []FaultEvent, violations ...checks.Violation) outcome {
+		all := []checks.Check{{Name: "tokens"}, {Name: "files"}, {Name: "skipped"}}
+		results := CheckResults(all, violations, func(c checks.Check) string { return map[string]string{"skipped": "not run"}[c.Name] })
+		return Findings{Checks: results, Violations: violations, Events: events}.Document().outcome()
+	}
+	passed := outcomeOf(oneFault)
+	failed := NewReport(&o, oneFault, nil, &checks.RunRecord{RecoveryErr: errors.New("stuck")}).Document().outcome()
 	mixed := outcome{interrupted: true}
 	mixed.add(failed)
 	mixed.add(passed)
-	mixed.add((&RecipeReport{Violations: []checks.Violation{{CheckName: checkTokens}, {CheckName: checkTokens}}}).document().outcome())
+	mixed.add(outcomeOf(nil, checks.Violation{CheckName: "tokens"}, checks.Violation{CheckName: "tokens"}))
 	for want, got := range map[string]outcome{
-		"PASSED: the ensemble kept all 4 checked guarantees under 1 fault": passed,
+		"PASSED: the ensemble kept all 2 checked guarantees under 1 fault": passed,
 		"FAILED: the ensemble violated 1 guarantee (returns)":              failed,
 		"FAILED: the ensemble violated 2 guarantees (returns, tokens)":     mixed,
 		"INTERRUPTED: there is no verdict":                                 {interrupted: true},
@@ -33,7 +38,7 @@ func TestVerdict_CountsOnlyAppliedChecksAndNeverHidesAViolation(t *testing.T) {
 }
 
 func TestChecks_HaveSummariesThatScriptsDoNotMistakeForResults(t *testing.T) {
-	for _, c := range slices.Concat(checks.AllChecks, recipeChecks, productionChecks, applicationChecks, serviceChecks) {
+	for _, c := range slices.Concat(checks.AllChecks, applicationChecks, serviceChecks) {
 		if c.Summary == "" || strings.Contains(c.Summary, "holds") {
 			t.Errorf("the summary of %s is %q, want a few words without \"holds\"", c.Name, c.Summary)
 		}
@@ -41,7 +46,7 @@ func TestChecks_HaveSummariesThatScriptsDoNotMistakeForResults(t *testing.T) {
 }
 
 func TestVerdict_NoOtherRoundHidesAFailedApplication(t *testing.T) {
-	round := func(status int) outcome { return reportOf(ApplicationResult{Status: status}).document().outcome() }
+	round := func(status int) outcome { return reportOf(ApplicationResult{Status: status}).Document().outcome() }
 	for _, rounds := range [][]outcome{
 		{round(3), round(0)},
 		{round(0), round(3), round(0)},

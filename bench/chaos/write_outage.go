@@ -11,8 +11,8 @@ import (
 
 // writeOutage returns the longest time without an acknowledged write that overlaps the fault or its recovery.
 func (e *FaultEvent) writeOutage(ops []history.Op) time.Duration {
-	if e.Stuck != nil { // the workload may have been paused
-		return e.Stuck.LongestPause
+	if e.Observed != nil { // the workload may have been paused
+		return e.Observed.LongestPause
 	}
 	return longestWriteGap(ops, e.InjectedAt, e.RecoveredAt)
 }
@@ -35,8 +35,8 @@ func totalOutage(ops []history.Op, events []FaultEvent, threshold time.Duration)
 		if gap <= threshold {
 			continue
 		}
-		if e := lastFaultBefore(events, end); e != nil && e.Stuck != nil && !e.Stuck.Busy && start < e.RecoveredAt {
-			gap = min(gap, e.Stuck.LongestPause)
+		if e := lastFaultBefore(events, end); e != nil && e.Observed != nil && e.Observed.HasPausedLoad && start < e.RecoveredAt {
+			gap = min(gap, e.Observed.LongestPause)
 		}
 		if gap > threshold {
 			total += gap

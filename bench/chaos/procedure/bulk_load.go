@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -19,7 +19,7 @@ const (
 
 // bulkLoad writes legal extremes as fast as the ensemble takes them, and deletes them.
 func (p *procedure) bulkLoad() error {
-	value := chaos.RandomBytes(p.rnd, p.Ledger.MaxValueBytes)
+	value := operator.RandomBytes(p.rnd, p.Ledger.MaxValueBytes)
 	creates := []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: bulkPath, ACL: production.CreatorACL}}
 	for i := range bulkMultiCreates {
 		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint(bulkPath, "/", i), ACL: production.CreatorACL})
@@ -27,7 +27,7 @@ func (p *procedure) bulkLoad() error {
 	written := 0
 	deadline := time.Now().Add(p.Options.RecoveryTimeout / 4) // a slow machine writes less
 	load := func(ctx context.Context, conn *client.Conn) error {
-		if err := chaos.DeleteSubtree(ctx, conn, bulkPath); err != nil {
+		if err := operator.DeleteSubtree(ctx, conn, bulkPath); err != nil {
 			return err
 		}
 		if _, err := conn.Multi(ctx, creates...); err != nil {
@@ -49,7 +49,7 @@ func listAndRemoveBulk(ctx context.Context, conn *client.Conn) error {
 	case err != nil:
 		return err
 	case features != wire.AllFeatures:
-		return chaos.DeleteSubtree(ctx, conn, bulkPath)
+		return operator.DeleteSubtree(ctx, conn, bulkPath)
 	}
 	reply, err := conn.Do(ctx, &wire.ListChildren{Path: bulkPath, More: true, Stats: true, Data: true})
 	if err != nil {

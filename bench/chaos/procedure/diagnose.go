@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -84,9 +85,9 @@ func (p *procedure) verifyBackupFiles() error {
 	if _, err := p.AwaitBackup(p.ctx); err != nil {
 		return err
 	}
-	p.Report.Checked[chaos.CheckBackup]++
+	p.Report.Checked[production.CheckBackup]++
 	if _, err := p.Command(p.ctx, 0, "backup", "verify", p.BackupDir()); err != nil {
-		return production.Violated(chaos.CheckBackup, "%v", err)
+		return production.Violated(production.CheckBackup, "%v", err)
 	}
 	return nil
 }
@@ -97,12 +98,12 @@ func (p *procedure) browse(ctx context.Context, machine int) error {
 	if err != nil {
 		return err
 	}
-	browser := &http.Client{Jar: jar, Transport: chaos.TransportOn(func() error { return p.Network.Enter(p.LANHost(machine)) })}
+	browser := &http.Client{Jar: jar, Transport: operator.TransportOn(func() error { return p.Network.Enter(p.LANHost(machine)) })}
 	defer browser.CloseIdleConnections()
 	user, password, _ := strings.Cut(chaos.Superuser, ":")
-	err = chaos.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
+	err = operator.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
 	for _, path := range diagnosticURLs {
-		err = errors.Join(err, chaos.AdminRequest(ctx, browser, http.MethodGet, path, ""))
+		err = errors.Join(err, operator.AdminRequest(ctx, browser, http.MethodGet, path, ""))
 	}
 	return err
 }
@@ -112,20 +113,20 @@ func (p *procedure) endSession() error {
 	var owner *client.Conn
 	var path string
 	err := p.Eventually(p.ctx, func(ctx context.Context) (err error) {
-		owner, err = chaos.DialAs(ctx, chaos.Superuser, p.Addrs(p.rnd.IntN(len(p.Servers)))...)
+		owner, err = operator.DialAs(ctx, chaos.Superuser, p.Addrs(p.rnd.IntN(len(p.Servers)))...)
 		if err != nil {
 			return err
 		}
 		path, err = owner.Create(ctx, fmt.Sprint("/chaos-owner-", owner.SessionID()), nil, production.CreatorACL, wire.ModeEphemeral)
 		if err != nil {
-			chaos.CloseSession(ctx, owner)
+			operator.CloseSession(ctx, owner)
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	defer chaos.CloseSession(p.ctx, owner)
+	defer operator.CloseSession(p.ctx, owner)
 	machine := p.rnd.IntN(len(p.Servers))
 	var reportedSuccess, remains bool
 	err = p.duringFault(func() error {

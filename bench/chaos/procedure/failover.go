@@ -3,7 +3,7 @@ package procedure
 import (
 	"errors"
 
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 )
@@ -11,7 +11,7 @@ import (
 // failOver moves the service to the other site, which then serves until the next failover. In one case of three, the old
 // site is lost without warning.
 func (p *procedure) failOver() error {
-	leave := chaos.Pick(p.rnd, p.shutDownSite, p.shutDownSite, p.loseSite)
+	leave := operator.Pick(p.rnd, p.shutDownSite, p.shutDownSite, p.loseSite)
 	mustHave, err := leave()
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/bench/checks"
 	"troupe/bench/servers"
@@ -87,7 +87,7 @@ func (p *procedure) safeStop() error {
 			switch _, err := p.Command(ctx, machine, "ensemble", "health", "zoo.cfg", "--can-stop", "self"); {
 			case err == nil:
 				return p.stopAndWrite(machine)
-			case !errors.Is(err, chaos.ErrCommandFailed):
+			case !errors.Is(err, operator.ErrCommandFailed):
 				return err
 			}
 		}
@@ -115,9 +115,9 @@ func (p *procedure) stopAndWrite(machine int) error {
 	if err := p.stop(machine); err != nil {
 		return err
 	}
-	p.Report.Checked[chaos.CheckCanStop]++
+	p.Report.Checked[production.CheckCanStop]++
 	if _, err := p.commitWrite(); err != nil {
-		return production.Violated(chaos.CheckCanStop, "health has said that server.%d can be stopped, but no write succeeds without it: %v", machine+1, err)
+		return production.Violated(production.CheckCanStop, "health has said that server.%d can be stopped, but no write succeeds without it: %v", machine+1, err)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 	"troupe/cluster/health"
@@ -47,7 +48,7 @@ func (p *procedure) replace(operatorAt int, old health.Member, machine int) erro
 	if p.rnd.IntN(3) == 0 {
 		mistyped := p.MemberLine(old.ID, p.FirstSpare()+1)
 		_, err := p.Command(p.ctx, operatorAt, "ensemble", "replace", mistyped, "zoo.cfg", "--wait", "2s")
-		if !errors.Is(err, chaos.ErrCommandFailed) {
+		if !errors.Is(err, operator.ErrCommandFailed) {
 			return cmp.Or(err, p.verifyEffect(false, "ensemble replace", "no server runs at %s", mistyped))
 		}
 	}

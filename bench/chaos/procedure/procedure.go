@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 	"troupe/cluster/health"
@@ -30,29 +31,29 @@ type procedure struct {
 	output        []byte // the standard output of the last command that perform has run
 }
 
-// procedures has the implementation of each entry of Faults with traitProcedure.
+// procedures has the implementation of each procedure that package production registers.
 var procedures = map[chaos.Fault]func(*procedure) error{
-	chaos.ReplaceMember:      (*procedure).replaceMember,
-	chaos.Scale:              (*procedure).scale,
-	chaos.RotateCredentials:  (*procedure).rotateCredentials,
-	chaos.TransferLeadership: (*procedure).transferLeadership,
-	chaos.SafeStop:           (*procedure).safeStop,
-	chaos.RollBack:           (*procedure).rollBackAndUpgrade,
-	chaos.Repair:             (*procedure).repairFollower,
-	chaos.UndoDeletion:       (*procedure).undoDeletion,
-	chaos.RestoreDrill:       (*procedure).restoreDrill,
-	chaos.Restore:            (*procedure).restoreEnsemble,
-	chaos.FailOver:           (*procedure).failOver,
-	chaos.BulkLoad:           (*procedure).bulkLoad,
-	chaos.RepairRunning:      (*procedure).repairRunningServer,
-	chaos.Diagnose:           (*procedure).diagnose,
-	chaos.EndSession:         (*procedure).endSession,
+	production.ReplaceMember:      (*procedure).replaceMember,
+	production.Scale:              (*procedure).scale,
+	production.RotateCredentials:  (*procedure).rotateCredentials,
+	production.TransferLeadership: (*procedure).transferLeadership,
+	production.SafeStop:           (*procedure).safeStop,
+	production.RollBack:           (*procedure).rollBackAndUpgrade,
+	production.Repair:             (*procedure).repairFollower,
+	production.UndoDeletion:       (*procedure).undoDeletion,
+	production.RestoreDrill:       (*procedure).restoreDrill,
+	production.Restore:            (*procedure).restoreEnsemble,
+	production.FailOver:           (*procedure).failOver,
+	production.BulkLoad:           (*procedure).bulkLoad,
+	production.RepairRunning:      (*procedure).repairRunningServer,
+	production.Diagnose:           (*procedure).diagnose,
+	production.EndSession:         (*procedure).endSession,
 }
 
 // Perform is the production.ProcedureRunner.
 func Perform(ctx context.Context, r *production.Run, step chaos.FaultStep) (fault chaos.FaultEvent, err error) {
 	fault = chaos.FaultEvent{Fault: step.Fault, ConcurrentFault: step.ConcurrentFault, InjectedAt: time.Since(r.Began)}
-	p := &procedure{Run: r, ctx: ctx, rnd: rand.New(rand.NewPCG(step.Seed, chaos.ProcedureStream)),
+	p := &procedure{Run: r, ctx: ctx, rnd: rand.New(rand.NewPCG(step.Seed, operator.ProcedureStream)),
 		fault: step.ConcurrentFault, faultDuration: step.Duration}
 	p.before, err = r.AwaitHealthy(ctx)
 	if err == nil {
@@ -99,15 +100,14 @@ func (p *procedure) start(machines ...int) error {
 func (p *procedure) withFault(seed uint64, hold func(ctx context.Context, affected []int) error) error {
 	ctx, cancel := context.WithTimeout(p.ctx, 3*p.Options.RecoveryTimeout)
 	defer cancel()
-	fault := chaos.ProcedureFault{Fault: p.fault, Seed: seed, SpareMachines: production.SpareMachines, Spares: p.Spares, Joining: p.joining, Damaged: p.Damaged}
-	hit, err := fault.Inject(ctx, p.Options, p.Ensemble)
-	p.Touched = append(p.Touched, hit.Affected...)
-	p.faultDetail = hit.Detail
+	hit, err := p.injectFault(ctx, seed)
+	p.Touched = append(p.Touched, hit.Affected()...)
+	p.faultDetail = hit.Detail()
 	if err == nil {
-		err = hold(ctx, hit.Affected)
+		err = hold(ctx, hit.Affected())
 	}
 	// The servers that the operator is adding or removing need not serve, so this does not wait for all.
-	return errors.Join(err, hit.Undo())
+	return errors.Join(err, hit.UndoFaults())
 }
 
 // commandDelay returns a time within the run of a command. Commands take milliseconds to seconds, so its logarithm is uniform.
@@ -122,7 +122,7 @@ func (p *procedure) duringFault(action func() error) error {
 	}
 	seed := p.rnd.Uint64()
 	faultDelay := p.commandDelay()
-	actionDelay := chaos.Pick(p.rnd, 0, 0, faultDelay+p.faultDuration/2)
+	actionDelay := operator.Pick(p.rnd, 0, 0, faultDelay+p.faultDuration/2)
 	done := make(chan error, 1)
 	go func() { done <- errors.Join(servers.Sleep(p.ctx, actionDelay), action()) }()
 	err := servers.Sleep(p.ctx, faultDelay)
@@ -142,11 +142,11 @@ func (p *procedure) perform(machine int, args ...string) error {
 
 // performAttempts is perform for an operator who looks at the ensemble before each attempt.
 func (p *procedure) performAttempts(attempt func(context.Context) error) error {
-	killAfter := chaos.Pick(p.rnd, p.commandDelay(), p.Options.RecoveryTimeout)
+	killAfter := operator.Pick(p.rnd, p.commandDelay(), p.Options.RecoveryTimeout)
 	return p.duringFault(func() error {
 		first, cancel := context.WithTimeout(p.ctx, killAfter)
 		defer cancel()
-		if err := attempt(first); !errors.Is(err, chaos.ErrCommandFailed) {
+		if err := attempt(first); !errors.Is(err, operator.ErrCommandFailed) {
 			return err
 		}
 		if first.Err() != nil {
@@ -166,11 +166,11 @@ func (p *procedure) withoutFault(action func() error) error {
 
 // verifyEffect checks a condition that must hold because a command has exited with status 0.
 func (p *procedure) verifyEffect(holds bool, command, format string, args ...any) error {
-	p.Report.Checked[chaos.CheckEffect]++
+	p.Report.Checked[production.CheckEffect]++
 	if holds {
 		return nil
 	}
-	return production.Violated(chaos.CheckEffect, "troupe %s has exited with status 0, but %s", command, fmt.Sprintf(format, args...))
+	return production.Violated(production.CheckEffect, "troupe %s has exited with status 0, but %s", command, fmt.Sprintf(format, args...))
 }
 
 // performAdvice is perform for the command that an output advises. env has words of the form NAME=value.
@@ -184,8 +184,8 @@ func (p *procedure) performAdvice(machine int, output string, env ...string) err
 
 // blameAdvice turns the failure of a command that the operator was told to run into a violation.
 func blameAdvice(err error) error {
-	if errors.Is(err, chaos.ErrCommandFailed) {
-		return production.Violated(chaos.CheckAdvice, "the advice does not work: %v", err)
+	if errors.Is(err, operator.ErrCommandFailed) {
+		return production.Violated(production.CheckAdvice, "the advice does not work: %v", err)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/telemetry/event"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 )
 
@@ -40,7 +41,7 @@ func (p *procedure) repairFollower() error {
 func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 	var checked struct{ Outcome, Damage string }
 	err := p.Query(p.ctx, &checked, machine, "check", "zoo.cfg")
-	if errors.Is(err, chaos.ErrCommandFailed) {
+	if errors.Is(err, operator.ErrCommandFailed) {
 		return false, nil
 	}
 	return checked.Outcome == "start" && checked.Damage == "", err
@@ -51,7 +52,7 @@ func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 func (p *procedure) repairRunningServer() error {
 	machine := p.rnd.IntN(len(p.Servers))
 	p.Touched = append(p.Touched, machine)
-	damage := chaos.Pick(p.rnd, chaos.FlipBit, removeNewestJournal, removeAllFiles)
+	damage := operator.Pick(p.rnd, chaos.FlipBit, removeNewestJournal, removeAllFiles)
 	// The server may delete the chosen file first.
 	if err := p.Eventually(p.ctx, func(context.Context) error { return damage(p.File(machine, "data"), p.rnd) }); err != nil {
 		return err

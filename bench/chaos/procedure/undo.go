@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/chaos/production"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
@@ -32,7 +32,7 @@ func (p *procedure) undoDeletion() error {
 	if _, err := p.AwaitBackup(p.ctx); err != nil { // also so that the deletion has a later timestamp
 		return err
 	}
-	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) error { return chaos.DeleteSubtree(ctx, conn, undoPath) })
+	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) error { return operator.DeleteSubtree(ctx, conn, undoPath) })
 	if err != nil {
 		return err
 	}
@@ -64,15 +64,15 @@ func (p *procedure) undoDeletion() error {
 func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 	paths := []string{undoPath}
 	for i := range p.rnd.IntN(500) {
-		paths = append(paths, fmt.Sprint(chaos.Pick(p.rnd, paths...), "/", i))
+		paths = append(paths, fmt.Sprint(operator.Pick(p.rnd, paths...), "/", i))
 	}
 	var creates []wire.Request
 	for _, path := range paths {
-		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: path, Data: chaos.Pick(p.rnd, nil, []byte{}, chaos.RandomBytes(p.rnd, 1000)),
-			ACL: chaos.Pick(p.rnd, wire.OpenACL, wire.ReadACL, production.CreatorACL)})
+		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: path, Data: operator.Pick(p.rnd, nil, []byte{}, operator.RandomBytes(p.rnd, 1000)),
+			ACL: operator.Pick(p.rnd, wire.OpenACL, wire.ReadACL, production.CreatorACL)})
 	}
 	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
-		if err := chaos.DeleteSubtree(ctx, conn, undoPath); err != nil {
+		if err := operator.DeleteSubtree(ctx, conn, undoPath); err != nil {
 			return err
 		}
 		if _, err := conn.Multi(ctx, creates...); err != nil {
@@ -129,7 +129,7 @@ func (p *procedure) planUndo(machine int, timeline string, source ...string) (pl
 		suggested[i] = p.BackupDir()
 	}
 	plan, err = p.RunOnTerminal(p.ctx, machine, append([]string{p.SuperAuth()}, suggested...)...)
-	if checkpointCameFirst := errors.Is(err, chaos.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); checkpointCameFirst {
+	if checkpointCameFirst := errors.Is(err, operator.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); checkpointCameFirst {
 		return p.planUndo(machine, timeline, "--data", p.BackupDir(), timeline)
 	}
 	return plan, blameAdvice(err)

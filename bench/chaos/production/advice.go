@@ -31,11 +31,11 @@ func AdvisedCommand(output string) string {
 func (r *Run) AdviceArgs(ctx context.Context, output string) ([]string, error) {
 	line := AdvisedCommand(output)
 	if line == "" {
-		return nil, Violated(chaos.CheckAdvice, "the operator is not told what to run: %.1000s", output)
+		return nil, Violated(CheckAdvice, "the operator is not told what to run: %.1000s", output)
 	}
 	words, err := exec.CommandContext(ctx, "sh", "-c", `printf '%s\0' `+line).Output()
 	if err != nil {
-		return nil, Violated(chaos.CheckAdvice, "a shell does not accept the advice %q: %v", line, err)
+		return nil, Violated(CheckAdvice, "a shell does not accept the advice %q: %v", line, err)
 	}
 	r.AdviceFollowed.Add(1)
 	args := strings.Split(strings.TrimSuffix(string(words), "\x00"), "\x00")
@@ -57,10 +57,10 @@ func (r *Run) followAdvice(ctx context.Context, machine int, output string) erro
 func (r *Run) checkStatus(ctx context.Context) error {
 	for machine := range r.Servers {
 		if err := r.Eventually(ctx, func(ctx context.Context) error { return r.attendTo(ctx, machine) }); err != nil {
-			return Violated(chaos.CheckAdvice, "server.%d still has a problem, although all faults have ended: %v", machine+1, err)
+			return Violated(CheckAdvice, "server.%d still has a problem, although all faults have ended: %v", machine+1, err)
 		}
 	}
-	r.Report.Checked[chaos.CheckAdvice]++
+	r.Report.Checked[CheckAdvice]++
 	return nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/wire"
 )
 
@@ -19,7 +19,7 @@ func (d *Deployment) BackupDir() string { return d.sharedFile("backup") }
 
 // StartBackup starts the continuous backup on the first machine.
 func (r *Run) StartBackup() error {
-	log, err := r.Options.OpenLog(chaos.BackupLog)
+	log, err := operator.OpenLog(r.Options.Dir, operator.BackupLog)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (r *Run) AwaitBackup(ctx context.Context) (current backupRange, err error) 
 		return fmt.Errorf("it has the ranges %x, and the ensemble is at zxid %v", listed.Ranges, r.Ledger.Latest().Zxid)
 	})
 	if err != nil {
-		return current, Violated(chaos.CheckBackup, "the continuous backup does not catch up: %v", err)
+		return current, Violated(CheckBackup, "the continuous backup does not catch up: %v", err)
 	}
 	return current, nil
 }
@@ -86,7 +86,7 @@ func (r *Run) LatestRange(ctx context.Context) (backupRange, error) {
 		return backupRange{}, err
 	}
 	if len(listed.Ranges) == 0 {
-		return backupRange{}, Violated(chaos.CheckBackup, "the backup has no restorable range")
+		return backupRange{}, Violated(CheckBackup, "the backup has no restorable range")
 	}
 	return listed.Ranges[len(listed.Ranges)-1], nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/cluster/health"
 )
 
@@ -56,7 +57,7 @@ func (d *Deployment) runWithOutput(ctx context.Context, machine int, stdout, std
 			return err
 		}
 	}
-	return d.Options.LogCommand(chaos.HostName(d.LANHost(machine)), args, began, child.ExitCode(), stdout, stderr)
+	return operator.LogCommand(d.Options.Dir, chaos.HostName(d.LANHost(machine)), args, began, child.ExitCode(), stdout, stderr)
 }
 
 // Query runs a command with --json, and decodes its output.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/internal/history"
 	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
@@ -36,7 +37,7 @@ const (
 // those of the ensemble, then the spares. Between two steps, exactly the machines of one site's ensemble run.
 type Deployment struct {
 	*mesh.Ensemble
-	Options        *chaos.Options
+	Options        *Options
 	Network        *lan.LAN
 	hostOffset     int // see LANHost
 	OtherSite      *Deployment
@@ -51,7 +52,7 @@ type Deployment struct {
 	growth         growthTracker
 }
 
-func newDeployment(o *chaos.Options) *Deployment {
+func newDeployment(o *Options) *Deployment {
 	return &Deployment{Options: o, Spares: make(map[int]*servers.Server), RolledBack: make(map[int]bool), MaxClientCnxns: 1000,
 		PrintedLines: make(map[wire.ServerID]string), logOffsets: make(map[int]int64), growth: make(growthTracker)}
 }
@@ -82,8 +83,8 @@ func (d *Deployment) InstallSites(e *mesh.Ensemble, spec mesh.Spec) error {
 	spec.Dir = d.sharedFile("standby")
 	spec.HostOffset = standby.hostOffset
 	spec.AdjustSpec = standby.Configure
-	if slices.Contains(d.Options.Faults, chaos.FailOver) {
-		if err := d.Options.MountVolumes(spec.Dir); err != nil {
+	if slices.Contains(d.Options.Faults, FailOver) {
+		if err := d.Options.stuckFaults.MountVolumes(spec.Dir); err != nil {
 			return err
 		}
 	}
@@ -100,8 +101,8 @@ func (d *Deployment) InstallSites(e *mesh.Ensemble, spec mesh.Spec) error {
 	}
 	// Without a quorum secret, the backup needs the super user to fail over to another member.
 	jaas := fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n user_super=%q\n user_%s=%q\n user_%s=%[3]q;\n};\n",
-		superSASLPassword, chaos.AppUser, chaos.AppPassword, relayUser)
-	grants := fmt.Sprintf("/ rw sasl:%s\n/ rw sasl:%s\nend\n", chaos.AppUser, relayUser) // the checks read the whole tree
+		superSASLPassword, operator.AppUser, operator.AppPassword, relayUser)
+	grants := fmt.Sprintf("/ rw sasl:%s\n/ rw sasl:%s\nend\n", operator.AppUser, relayUser) // the checks read the whole tree
 	return errors.Join(d.installHostsFile(),
 		chaos.InstallStore(d.sharedFile("grants"), []byte(grants)),
 		chaos.InstallStore(d.sharedFile("jaas.conf"), []byte(jaas)),
@@ -245,7 +246,7 @@ func (d *Deployment) recipeFlags() []string {
 	if d.Options.Profile.SASL {
 		scheme = "sasl"
 	}
-	flags := []string{"--auth", scheme + ":" + chaos.AppUser + ":" + chaos.AppPassword}
+	flags := []string{"--auth", scheme + ":" + operator.AppUser + ":" + operator.AppPassword}
 	if d.Options.Profile.ClientTLS || d.Options.Profile.RequireClientAuth {
 		flags = append(flags, "--tls-ca", d.sharedFile("client-ca.pem"))
 	}
@@ -308,11 +309,11 @@ func (d *Deployment) WithSession(ctx context.Context, attempt func(context.Conte
 	first := 0
 	return chaos.RetryUntil(ctx, func() error {
 		first++
-		conn, err := chaos.DialAs(ctx, chaos.Superuser, d.Addrs(first)...)
+		conn, err := operator.DialAs(ctx, chaos.Superuser, d.Addrs(first)...)
 		if err != nil {
 			return err
 		}
-		defer chaos.CloseSession(ctx, conn)
+		defer operator.CloseSession(ctx, conn)
 		return attempt(ctx, conn)
 	})
 }

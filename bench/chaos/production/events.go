@@ -87,7 +87,7 @@ func (r *Run) checkEvents(ctx context.Context) error {
 	if len(r.ExpectedEvents) == 0 {
 		return nil
 	}
-	r.Report.Checked[chaos.CheckEvents] += len(r.ExpectedEvents)
+	r.Report.Checked[CheckEvents] += len(r.ExpectedEvents)
 	return r.Eventually(ctx, func(ctx context.Context) error {
 		var listed struct{ Events []events.Event }
 		if err := r.Query(ctx, &listed, len(r.Report.Events)%len(r.Servers), "events", "zoo.cfg", "--limit", "10000"); err != nil {
@@ -95,7 +95,7 @@ func (r *Run) checkEvents(ctx context.Context) error {
 		}
 		r.ExpectedEvents = slices.DeleteFunc(r.ExpectedEvents, func(e expectedEvent) bool { return slices.ContainsFunc(listed.Events, e.matches) })
 		if len(r.ExpectedEvents) > 0 {
-			return Violated(chaos.CheckEvents, "troupe events does not list %s", r.ExpectedEvents[0].description)
+			return Violated(CheckEvents, "troupe events does not list %s", r.ExpectedEvents[0].description)
 		}
 		return nil
 	})

@@ -64,7 +64,7 @@ func (g growthTracker) add(machine, pid int, at time.Duration, usage servers.Res
 		middle := slices.Min(s.values[third : 2*third])
 		last := slices.Min(s.values[2*third:])
 		if middle-first > limit.noise && last-middle > max(limit.noise, (middle-first)/2) {
-			return judged, Violated(chaos.CheckLevelsOff, "server.%d keeps growing: %s: at least %.0f, %.0f and %.0f in the thirds of %v",
+			return judged, Violated(CheckLevelsOff, "server.%d keeps growing: %s: at least %.0f, %.0f and %.0f in the thirds of %v",
 				machine+1, key.resource, first, middle, last, (at - s.began).Round(time.Second))
 		}
 	}
@@ -80,7 +80,7 @@ func (r *Run) checkGrowth(ctx context.Context) error {
 	r.Report.ResourceSamples = append(r.Report.ResourceSamples, sample)
 	for machine, usage := range sample.ServerUsage {
 		judged, err := r.growth.add(machine, r.Servers[machine].Pid(), sample.At, usage)
-		r.Report.Checked[chaos.CheckLevelsOff] += judged
+		r.Report.Checked[CheckLevelsOff] += judged
 		if err != nil {
 			return err
 		}

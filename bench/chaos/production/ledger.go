@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/clients"
 	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
@@ -59,21 +60,21 @@ func (l *Ledger) value(n int32) []byte {
 	rnd := rand.New(rand.NewPCG(uint64(n), 0))
 	const meanOfLargest = 16 << 10 // what the largest values add to the mean size, whatever their size
 	if rnd.IntN(l.MaxValueBytes) < meanOfLargest {
-		return chaos.RandomBytes(rnd, l.MaxValueBytes)
+		return operator.RandomBytes(rnd, l.MaxValueBytes)
 	}
-	return chaos.RandomBytes(rnd, rnd.IntN(1<<rnd.IntN(18)))
+	return operator.RandomBytes(rnd, rnd.IntN(1<<rnd.IntN(18)))
 }
 
 // write keeps writing until ctx ends. It returns an error if the servers refuse a write, or have lost one.
 func (l *Ledger) write(ctx context.Context, e *mesh.Ensemble) error {
 	for first := 0; servers.Sleep(ctx, ledgerInterval) == nil; first++ {
-		conn, err := chaos.DialAs(ctx, chaos.AppUser+":"+chaos.AppPassword, e.Addrs(first)...)
+		conn, err := operator.DialAs(ctx, operator.AppUser+":"+operator.AppPassword, e.Addrs(first)...)
 		if err != nil {
 			continue // a fault; the run checks that writes resume after it
 		}
 		err = l.writeInSession(ctx, conn)
 		disconnected := conn.Err() != nil
-		chaos.CloseSession(ctx, conn)
+		operator.CloseSession(ctx, conn)
 		switch _, isViolation := errors.AsType[*violationError](err); {
 		case isViolation:
 			return err
@@ -155,7 +156,7 @@ func (l *Ledger) Compare(tree clients.Tree, want LedgerPoint) error {
 		switch slot := tree[slotPath(n)]; {
 		case slot.Data != string(l.value(n)):
 			return fmt.Errorf("%s does not have the data of write %d", slotPath(n), n)
-		case !strings.Contains(slot.ACL, chaos.AppUser+":"):
+		case !strings.Contains(slot.ACL, operator.AppUser+":"):
 			return fmt.Errorf("%s has the ACL %q, want that of its creator", slotPath(n), slot.ACL)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"net"
 	"strconv"
 
-	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/internal/library"
 )
 
@@ -27,7 +27,7 @@ func (r *Run) installLibraries() (err error) {
 // libraryOptions returns the options with the drawn TLS and authentication.
 func (r *Run) libraryOptions() library.Options {
 	profile := r.Options.Profile
-	o := library.Options{SASL: profile.SASL, User: chaos.AppUser, Password: chaos.AppPassword, Dir: r.sharedFile("libraries")}
+	o := library.Options{SASL: profile.SASL, User: operator.AppUser, Password: operator.AppPassword, Dir: r.sharedFile("libraries")}
 	if profile.ClientTLS || profile.TLSPortOnly {
 		o.CA = r.sharedFile("client-ca.pem")
 	}
@@ -69,9 +69,9 @@ func (r *Run) awaitLibraries(ctx context.Context, before []int) error {
 			return nil
 		})
 		if err := errors.Join(failure, stalled); err != nil {
-			return Violated(chaos.CheckLibraries, "%v", err)
+			return Violated(CheckLibraries, "%v", err)
 		}
-		r.Report.Checked[chaos.CheckLibraries]++
+		r.Report.Checked[CheckLibraries]++
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (s *segment) libraryRounds() (rounds []int) {
 func (s *segment) stopLibraries(stepFailure error) (err error) {
 	for _, c := range s.libraries {
 		if _, failure := c.Progress(); failure != nil && stepFailure == nil {
-			err = errors.Join(err, Violated(chaos.CheckLibraries, "%v", failure))
+			err = errors.Join(err, Violated(CheckLibraries, "%v", failure))
 		}
 		err = errors.Join(err, c.Kill())
 	}

@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/telemetry/event"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/servers/alarms"
 )
 
@@ -20,9 +21,9 @@ const maxLogBytes = 8 << 20
 // CheckLogs checks what the servers have logged since the last call, and that no command has crashed: the operator would
 // just run it again.
 func (r *Run) CheckLogs() error {
-	crashes, err := chaos.FindBugs(r.sharedFile(chaos.OperatorLog))
+	crashes, err := chaos.FindBugs(r.sharedFile(operator.CommandLog))
 	if len(crashes) > 0 {
-		err = Violated(chaos.CheckSound, "a command has crashed: %s; see %s", crashes[0], chaos.OperatorLog)
+		err = Violated(chaos.CheckSound, "a command has crashed: %s; see %s", crashes[0], operator.CommandLog)
 	}
 	return errors.Join(err, r.OnAllMachines(r.checkLog))
 }
@@ -33,7 +34,7 @@ func (r *Run) checkLog(machine int) error {
 		return err
 	}
 	if machine < r.FirstSpare() && !r.isTouched(machine) {
-		r.Report.Checked[chaos.CheckNoAlarm]++
+		r.Report.Checked[CheckNoAlarm]++
 	}
 	for line := range bytes.Lines(text) {
 		if bug := chaos.BugPattern.Find(line); bug != nil {
@@ -43,9 +44,9 @@ func (r *Run) checkLog(machine int) error {
 		switch {
 		case !isAlarm:
 		case !r.isTouched(machine):
-			return Violated(chaos.CheckNoAlarm, "no fault has touched server.%d, but it has logged %.1000s", machine+1, alarm.Line)
+			return Violated(CheckNoAlarm, "no fault has touched server.%d, but it has logged %.1000s", machine+1, alarm.Line)
 		case !slices.Contains(r.explained, alarm.Code) && !slices.Contains(r.explainedEarlier, alarm.Code):
-			return Violated(chaos.CheckNoAlarm, "the faults of server.%d do not explain that it has logged %.1000s", machine+1, alarm.Line)
+			return Violated(CheckNoAlarm, "the faults of server.%d do not explain that it has logged %.1000s", machine+1, alarm.Line)
 		case alarm.Code == event.DiskRepair.Code && r.Damaged[machine]:
 			r.ExpectEvent(event.DiskRepair)
 		}
@@ -89,7 +90,7 @@ func (r *Run) dumpGoroutines() (err error) {
 
 // rotateLogs rotates the logs of the servers and of the commands.
 func (r *Run) rotateLogs() error {
-	for _, name := range []string{chaos.OperatorLog, chaos.BackupLog} {
+	for _, name := range []string{operator.CommandLog, operator.BackupLog} {
 		if _, err := rotateIfLarge(r.sharedFile(name)); err != nil {
 			return err
 		}

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/stuck"
 	"troupe/bench/servers"
 )
 
 func TestPlanProduction_ALongerRunRepeatsAShorterOne(t *testing.T) {
-	faults := chaos.AllFaultNames(chaos.ProductionWorkload)
+	faults := chaos.AllFaultNames(Name)
 	short := planProduction(7, faults, 3, time.Minute)
 	long := planProduction(7, faults, 3, 2*time.Hour)
 	if !slices.Equal(short, long[:len(short)]) {
@@ -23,7 +24,7 @@ func TestPlanProduction_ALongerRunRepeatsAShorterOne(t *testing.T) {
 }
 
 func TestPlanProduction_RunsEachProcedureDuringEachFault(t *testing.T) {
-	faults := chaos.AllFaultNames(chaos.ProductionWorkload)
+	faults := chaos.AllFaultNames(Name)
 	for voters, wantOmitted := range map[int]int{3: 10, 5: 0} {
 		planned := make(map[[2]chaos.Fault]bool)
 		for _, step := range planProduction(7, faults, voters, 20*time.Hour) {
@@ -32,7 +33,7 @@ func TestPlanProduction_RunsEachProcedureDuringEachFault(t *testing.T) {
 		var omitted []string
 		for _, procedure := range faults {
 			for _, f := range faults {
-				if procedure.IsProcedure() && !f.IsProcedure() && !f.IsStuck() && !planned[[2]chaos.Fault{procedure, f}] {
+				if procedure.IsProcedure() && !f.IsProcedure() && !stuck.Has(f) && !planned[[2]chaos.Fault{procedure, f}] {
 					omitted = append(omitted, chaos.StepName(procedure, f))
 				}
 			}
@@ -91,8 +92,8 @@ func TestRotateIfLarge_BoundsALog(t *testing.T) {
 }
 
 func TestPlanProduction_StuckFaultsLeaveTheOtherStepsAsTheyWere(t *testing.T) {
-	all := chaos.AllFaultNames(chaos.ProductionWorkload)
-	isStuck := func(f chaos.Fault) bool { return f.IsStuck() }
+	all := chaos.AllFaultNames(Name)
+	isStuck := func(f chaos.Fault) bool { return stuck.Has(f) }
 	steps := planProduction(7, all, 3, time.Hour)
 	rest := slices.DeleteFunc(slices.Clone(steps), func(s chaos.FaultStep) bool { return isStuck(s.Fault) })
 	if want := len(rest) / 2 / pairsPerStuckFault; len(steps)-len(rest) != want {

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/security/sasl"
 	"troupe/actors/sys/thread"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/servers/lan"
 	"troupe/wire"
 )
@@ -136,7 +137,7 @@ func openSession(client io.Writer, requests *bufio.Reader, server net.Conn) erro
 }
 
 func authenticate(server net.Conn) error {
-	login := sasl.NewDigestClient(relayUser, sasl.Password(chaos.AppPassword))
+	login := sasl.NewDigestClient(relayUser, sasl.Password(operator.AppPassword))
 	var challenge []byte
 	for xid := wire.Xid(1); ; xid++ {
 		token, done, err := login.Step(challenge)

@@ -10,6 +10,8 @@ import (
 
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
+	"troupe/bench/chaos/stuck"
 	"troupe/bench/checks"
 	"troupe/bench/internal/library"
 	"troupe/bench/internal/mesh"
@@ -31,7 +33,7 @@ type ProcedureRunner func(context.Context, *Run, chaos.FaultStep) (chaos.FaultEv
 type Run struct {
 	*Deployment // the site that serves
 	Began       time.Time
-	Report      *chaos.ProductionReport
+	Report      *Report
 	Ledger      *Ledger
 	backup      *subprocess.Child // the continuous backup; nil while it is stopped
 	segment     *segment          // nil while the clients are stopped
@@ -41,7 +43,7 @@ type Run struct {
 	AdviceFollowed atomic.Int64 // a procedure and its fault may follow advice concurrently
 
 	StepBegan      time.Time
-	Damaged        map[int]bool // see injector.damaged
+	Damaged        map[int]bool // see Injector.damaged
 	Touched        []int        // the machines that this step has hit
 	touchedEarlier []int        // the machines that the previous step has hit, whose alarms may come late
 	// explained has the alarms that this step may cause on the machines that it hits.
@@ -51,22 +53,20 @@ type Run struct {
 	Epoch                       wire.Epoch // the latest epoch whose election has been expected
 }
 
-// Workload returns the workload. A run ends at the first step that violates a check.
-func Workload(runProcedure ProcedureRunner) chaos.ProductionRunner {
-	return func(ctx context.Context, o chaos.Options) (*chaos.ProductionReport, error) {
-		return runWorkload(ctx, o, runProcedure)
+// Perform runs the workload. A run ends at the first step that violates a check.
+func Perform(ctx context.Context, o Options, runProcedure ProcedureRunner) (*Report, error) {
+	if err := o.checkPreviousBuild(); err != nil {
+		return nil, err
 	}
-}
-
-func runWorkload(ctx context.Context, o chaos.Options, runProcedure ProcedureRunner) (*chaos.ProductionReport, error) {
+	o.stuckFaults = stuck.NewRunner(o.Options, o.Stuck)
 	site := newDeployment(&o)
 	o.Sites = site
-	o.RecipeFlags = site.recipeFlags()
+	o.Recipes.Flags = site.recipeFlags()
 	r := &Run{
 		Deployment:   site,
 		runProcedure: runProcedure,
 		Began:        time.Now(),
-		Report:       &chaos.ProductionReport{Seed: o.Seed, Profile: o.Profile, Checked: make(map[string]int)},
+		Report:       &Report{Seed: o.Seed, Profile: o.Profile, Checked: make(map[string]int)},
 		Ledger:       &Ledger{MaxValueBytes: o.Profile.MaxRequestBytes - requestOverhead},
 		Damaged:      make(map[int]bool),
 	}
@@ -77,7 +77,7 @@ func runWorkload(ctx context.Context, o chaos.Options, runProcedure ProcedureRun
 	if err := r.installLibraries(); err != nil {
 		return nil, err
 	}
-	err := o.WithEnsemble(ctx, func(*mesh.Ensemble) error {
+	test := func(*mesh.Ensemble) error {
 		failure := r.runPlan(ctx)
 		r.record(failure)
 		if failure != nil && ctx.Err() == nil {
@@ -86,8 +86,9 @@ func runWorkload(ctx context.Context, o chaos.Options, runProcedure ProcedureRun
 		r.record(r.endSegment(ctx, failure))
 		r.record(r.CheckLogs())
 		return errors.Join(r.StopBackup(), r.KillSpares(), context.Cause(ctx))
-	})
-	r.Report.Checked[chaos.CheckAdvice] += int(r.AdviceFollowed.Load())
+	}
+	err := o.stuckFaults.WithVolumes(func() error { return o.WithEnsemble(ctx, test) })
+	r.Report.Checked[CheckAdvice] += int(r.AdviceFollowed.Load())
 	r.Report.Duration = time.Since(r.Began)
 	return r.Report, err
 }
@@ -113,8 +114,8 @@ func (r *Run) runPlan(ctx context.Context) error {
 		return err
 	}
 	steps := planProduction(o.Seed, o.Faults, o.Voters, o.Duration)
-	if o.Profile.Aged && slices.Contains(o.Faults, chaos.BulkLoad) {
-		steps = append(slices.Repeat([]chaos.FaultStep{{Fault: chaos.BulkLoad}}, bulkLoadsToTrim), steps...)
+	if o.Profile.Aged && slices.Contains(o.Faults, BulkLoad) {
+		steps = append(slices.Repeat([]chaos.FaultStep{{Fault: BulkLoad}}, bulkLoadsToTrim), steps...)
 	}
 	for i, step := range steps {
 		if err := r.runAndCheckStep(ctx, step); err != nil {
@@ -133,14 +134,14 @@ func (r *Run) runPlan(ctx context.Context) error {
 }
 
 func (r *Run) runAndCheckStep(ctx context.Context, step chaos.FaultStep) (err error) {
-	isStuck := step.Fault.IsStuck()
-	scenario := r.Options.DrawScenario(step, r.Report.Events)
+	isStuck := stuck.Has(step.Fault)
+	scenario := r.Options.stuckFaults.DrawScenario(step, r.Report.Events)
 	if isStuck && !scenario.Busy {
 		err = r.StopClients(ctx)
 	} else if err = r.EnsureSegment(ctx); err == nil {
 		// In two steps of three, one holder tries to keep the lock throughout.
-		recipes := r.segment.recipes
-		recipes.WithLock(func() { recipes.Pinned = len(r.Report.Events)%3 < 2 })
+		holders := r.segment.recipes
+		holders.WithLock(func() { holders.Pinned = len(r.Report.Events)%3 < 2 })
 	}
 	if err != nil {
 		return err
@@ -151,7 +152,7 @@ func (r *Run) runAndCheckStep(ctx context.Context, step chaos.FaultStep) (err er
 	r.touchedEarlier = r.Touched
 	r.Touched = nil
 	r.explainedEarlier = r.explained
-	r.explained = slices.Concat(chaos.AlarmsOf(step.Fault), chaos.AlarmsOf(step.ConcurrentFault))
+	r.explained = slices.Concat(alarmsOf(step.Fault), alarmsOf(step.ConcurrentFault))
 	r.StepBegan = time.Now()
 	defer clear(r.Damaged) // awaitRecovery repairs them
 	var fault chaos.FaultEvent
@@ -182,7 +183,7 @@ func (r *Run) runAndCheckStep(ctx context.Context, step chaos.FaultStep) (err er
 	}
 	effect := ""
 	if isStuck {
-		effect = ": " + fault.Stuck.Summary()
+		effect = ": " + fault.Observed.Summary
 	} else if fault.Detail != "" {
 		effect = ": " + fault.Detail
 	}
@@ -191,16 +192,16 @@ func (r *Run) runAndCheckStep(ctx context.Context, step chaos.FaultStep) (err er
 }
 
 // runStuckFault runs a stuck fault, and adds the results of its checks to the report.
-func (r *Run) runStuckFault(ctx context.Context, step chaos.FaultStep, scenario chaos.StuckScenario) (chaos.FaultEvent, error) {
-	fault, err := r.Options.RunStuckStep(ctx, r.Ensemble, r.Began, r.Damaged, step, scenario, r.libraryOptions())
-	for _, check := range fault.Stuck.Applied {
-		r.Report.Checked[check]++
+func (r *Run) runStuckFault(ctx context.Context, step chaos.FaultStep, scenario stuck.Scenario) (chaos.FaultEvent, error) {
+	fault, err := r.Options.stuckFaults.RunStep(ctx, r.Ensemble, r.Began, r.Damaged, step, scenario, r.libraryOptions())
+	for _, check := range fault.Observed.Applied {
+		r.Report.Checked[check.Name]++
 	}
 	if !fault.IsViolated() {
 		return fault, err
 	}
 	r.record(err)
-	r.Report.Violations = append(r.Report.Violations, fault.Stuck.Violations...)
+	r.Report.Violations = append(r.Report.Violations, fault.Observed.Violations...)
 	return fault, errSegmentViolated
 }
 
@@ -224,7 +225,7 @@ func (r *Run) awaitRecovery(ctx context.Context) error {
 		}
 	}
 	if !r.backup.Running() {
-		return Violated(chaos.CheckBackup, "the continuous backup has exited with status %d; see %s", r.backup.ExitCode(), chaos.BackupLog)
+		return Violated(CheckBackup, "the continuous backup has exited with status %d; see %s", r.backup.ExitCode(), operator.BackupLog)
 	}
 	if _, err := r.AwaitHealthy(ctx); err != nil {
 		return err

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
+	"troupe/bench/chaos/recipes"
 	"troupe/bench/checks"
 	"troupe/bench/internal/history"
 	"troupe/bench/internal/library"
@@ -22,7 +24,7 @@ import (
 // needs no more memory and disk for hours than for minutes. The servers keep running.
 type segment struct {
 	requests   *history.Workload
-	recipes    *chaos.RecipeWorkload
+	recipes    *recipes.Workload
 	libraries  []*library.Client
 	leaders    *chaos.LeaderPoller
 	firstEvent int // the index of its first fault in the run's report
@@ -54,7 +56,7 @@ func (r *Run) EnsureSegment(ctx context.Context) error {
 		connectTimeout = 2 * time.Second
 	}
 	err := r.WithSession(ctx, func(attempt context.Context, conn *client.Conn) (err error) {
-		if err := errors.Join(chaos.DeleteSubtree(attempt, conn, history.QuotaRoot+history.Root), chaos.DeleteSubtree(attempt, conn, history.Root)); err != nil {
+		if err := errors.Join(operator.DeleteSubtree(attempt, conn, history.QuotaRoot+history.Root), operator.DeleteSubtree(attempt, conn, history.Root)); err != nil {
 			return err
 		}
 		s.requests, err = history.Start(ctx, r.Addrs(0), history.Options{Seed: o.Seed + uint64(s.firstEvent), Sessions: o.Sessions,
@@ -85,19 +87,19 @@ func (r *Run) startRecipes(ctx context.Context, s *segment) error {
 	if err != nil {
 		return err
 	}
-	op := &chaos.Operator{Client: c}
+	op := &recipes.Operator{Client: c}
 	err = r.Eventually(ctx, op.ChangeConfig)
 	if err == nil {
-		s.recipes, err = chaos.StartRecipeWorkload(ctx, r.Options, r.Ensemble, op)
+		s.recipes, err = recipes.Start(ctx, r.Options.Options, r.Options.Recipes, r.Ensemble, op)
 	}
 	if err != nil {
-		chaos.CloseSession(ctx, c)
+		operator.CloseSession(ctx, c)
 	}
 	return err
 }
 
 func (s *segment) stopRecipes(ctx context.Context) error {
-	chaos.CloseSession(ctx, s.recipes.Operator.Client)
+	operator.CloseSession(ctx, s.recipes.Operator.Client)
 	return s.recipes.Close()
 }
 
@@ -171,14 +173,14 @@ func (r *Run) endSegment(ctx context.Context, failure error) error {
 			return r.Eventually(ctx, func(ctx context.Context) error { return chaos.CollectTrees(ctx, evidence, r.Addrs(0)) })
 		})
 	}
-	checked := chaos.NewReport(r.Options, faults, nil, evidence)
+	checked := chaos.NewReport(r.Options.Options, faults, nil, evidence)
 	for _, v := range checked.Violations {
 		if isRecorded := failure != nil && v.CheckName == chaos.CheckReturns; !isRecorded {
 			r.Report.Violations = append(r.Report.Violations, v.Shifted(offset))
 		}
 	}
-	r.Report.CountSegment(checked, s.recipes.Grants)
-	checked.FillHeader(ctx, r.Options, time.Since(r.Began))
+	r.Report.countSegment(checked, s.recipes.Grants)
+	checked.FillHeader(ctx, r.Options.Options, time.Since(r.Began))
 	dir := r.sharedFile("last-segment")
 	return errors.Join(err, <-s.ledgerErr, s.takeRecipeViolations(), os.RemoveAll(dir), os.Mkdir(dir, 0o755), checked.Save(dir))
 }

@@ -18,7 +18,7 @@ import (
 	"troupe/actors/actortest/testcache"
 )
 
-var runPlanted = flag.Bool("planted", false, "check that troupe chaos finds the planted bugs")
+var runPlanted = flag.Bool("planted", false, "check that bench/cmd/chaos finds the planted bugs")
 
 // plantedBugs has a bug for each check. Its code is inserted before a text that occurs once in the file, and runs if the
 // environment variable TROUPE_PLANTED_BUG names the check, so one binary serves for all bugs.
@@ -70,7 +70,7 @@ var plantedWriteBugs = []struct {
 }
 
 // anotherDisk is no bug. It makes the rare choice of seed 995207090: a fault that repeats during a procedure hits another follower.
-var anotherDisk = patch{file: "bench/chaos/disk_faults.go", before: "if err := s.wipeCorrupted(v); err != nil {",
+var anotherDisk = patch{file: "bench/chaos/disk_faults.go", before: "if err := s.WipeCorrupted(v); err != nil {",
 	code: "for _, other := range followers(s) { if s.damaged[v] { v = other } }"}
 
 // plantBugs writes patched copies of the files, and returns the flag with which the go command uses them.
@@ -119,14 +119,15 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 		t.Skip("takes minutes, and needs network namespaces; run it with -args -planted")
 	}
 	require.NoError(t, testcache.Disable())
-	binary := filepath.Join(t.TempDir(), "troupe")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", binary, "troupe/cmd/troupe").CombinedOutput(); err != nil {
+	programs := t.TempDir()
+	binary, tool := filepath.Join(programs, "troupe"), filepath.Join(programs, "chaos")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", programs, "troupe/cmd/troupe", "troupe/bench/cmd/chaos").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	t.Run("no violation after two damaged disks in a self-managed ensemble", func(t *testing.T) {
 		t.Parallel()
-		args := strings.Fields("chaos --workload production --seed 995207090 --observers 0 --for 40s --faults fail-over,tear-follower")
-		cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", t.TempDir())...)
+		args := strings.Fields("--workload production --seed 995207090 --observers 0 --for 40s --faults fail-over,tear-follower")
+		cmd := exec.CommandContext(t.Context(), tool, append(args, "--binary", binary, "--dir", t.TempDir())...)
 		cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG=another-disk")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v:\n%s", err, out)
@@ -137,8 +138,8 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 			t.Parallel()
 			var out []byte
 			for seed := 1; seed <= 3; seed++ { // a fault must hit a session's server, and outlast its patience
-				args := fmt.Sprintf("chaos --for 75s --sessions 3 --pace 20ms --seed %d --faults %s", seed, bug.faults)
-				cmd := exec.CommandContext(t.Context(), binary, append(strings.Fields(args), "--dir", t.TempDir())...)
+				args := fmt.Sprintf("--for 75s --sessions 3 --pace 20ms --seed %d --faults %s", seed, bug.faults)
+				cmd := exec.CommandContext(t.Context(), tool, append(strings.Fields(args), "--binary", binary, "--dir", t.TempDir())...)
 				cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG="+bug.name)
 				var err error
 				out, err = cmd.CombinedOutput()
@@ -154,9 +155,9 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 		t.Run(bug.check, func(t *testing.T) {
 			t.Parallel()
 			// A run ends at its first violation.
-			args := strings.Fields("chaos --workload production --seed 6 --servers 3 --observers 0 --for 5m --patience 30s --faults " + bug.faults)
+			args := strings.Fields("--workload production --seed 6 --servers 3 --observers 0 --for 5m --patience 30s --faults " + bug.faults)
 			dir := t.TempDir()
-			cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", dir)...)
+			cmd := exec.CommandContext(t.Context(), tool, append(args, "--binary", binary, "--dir", dir)...)
 			cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG="+bug.check)
 			out, err := cmd.CombinedOutput()
 			violation := regexp.MustCompile(`(?m)^` + bug.check + `: .*`).Find(out)

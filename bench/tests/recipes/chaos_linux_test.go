@@ -11,12 +11,12 @@ import (
 	"troupe/bench/tests/servertest"
 )
 
-// chaos runs "troupe chaos --workload recipes", and returns its output.
+// chaos runs the workload "recipes" against a binary, and returns its output.
 func chaos(t *testing.T, binary, flags string, env ...string) (output string, err error) {
 	t.Helper()
 	// With this peerTimeout, a partitioned follower believes in its leader for longer than a session lasts.
-	args := strings.Fields("chaos --workload recipes --network proxies --config peerTimeout=10000 " + flags)
-	cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", t.TempDir())...)
+	args := strings.Fields("--workload recipes --network proxies --config peerTimeout=10000 " + flags)
+	cmd := exec.CommandContext(t.Context(), servertest.ChaosTool(t), append(args, "--binary", binary, "--dir", t.TempDir())...)
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err

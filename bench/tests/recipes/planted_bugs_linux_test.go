@@ -16,13 +16,13 @@ import (
 	"troupe/bench/tests/servertest"
 )
 
-var runPlanted = flag.Bool("planted", false, "check that troupe chaos finds the bugs that are planted in package recipe")
+var runPlanted = flag.Bool("planted", false, "check that the workload recipes finds the bugs that are planted in package recipe")
 
 // patch inserts code before a text that occurs once in a file of package recipe. In the code, the condition PLANTED holds
 // if the environment variable TROUPE_PLANTED_BUG names the patch's bug, so one binary serves for all bugs.
 type patch struct{ file, before, code string }
 
-// plantedBugs prove that the checks of "troupe chaos --workload recipes" work. They are planted with "go build -overlay",
+// plantedBugs prove that the checks of the workload "recipes" work. They are planted with "go build -overlay",
 // because applications import package recipe.
 var plantedBugs = []struct {
 	name, flags, check string // flags begins with the fault

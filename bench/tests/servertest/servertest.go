@@ -63,6 +63,14 @@ func FaultInjectionBinary(t testing.TB) string {
 	return once(t, "faults", func(ctx context.Context, dir string) (string, error) { return build(ctx, dir, "faults") })
 }
 
+// ChaosTool returns the path of bench/cmd/chaos, which it builds on first use.
+func ChaosTool(t testing.TB) string {
+	t.Helper()
+	return once(t, "chaos", func(ctx context.Context, dir string) (string, error) {
+		return compile(ctx, "", "troupe/bench/cmd/chaos", filepath.Join(dir, "chaos"), "-tags=")
+	})
+}
+
 // build compiles the troupe binary from the current module.
 func build(ctx context.Context, dir, tags string) (string, error) {
 	return compile(ctx, "", "troupe/cmd/troupe", filepath.Join(dir, "troupe"), "-tags="+tags)

@@ -7,8 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/bench/chaos"
-	"troupe/bench/chaos/procedure"
-	"troupe/bench/chaos/production"
 	bench "troupe/bench/command"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/cmd/troupe/internal/cmdutil/remote"
@@ -21,7 +19,7 @@ func Commands() []*cobra.Command {
 }
 
 func newChaos() *cobra.Command {
-	cmd := chaos.New(wrapped.Run, production.Workload(procedure.Perform))
+	cmd := chaos.New(wrapped.Run)
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)

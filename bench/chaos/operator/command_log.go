@@ -1,4 +1,4 @@
-package chaos
+package operator
 
 import (
 	"bytes"
@@ -12,22 +12,23 @@ import (
 
 // The logs of the commands, in the run's directory.
 const (
-	OperatorLog = "operator.log"
-	BackupLog   = "backup.log"
+	CommandLog = "operator.log"
+	BackupLog  = "backup.log"
 )
 
-func (o *Options) OpenLog(name string) (*os.File, error) {
-	return os.OpenFile(filepath.Join(o.Dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+// OpenLog opens a log in the run's directory for appending.
+func OpenLog(dir, name string) (*os.File, error) {
+	return os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 }
 
 // ErrCommandFailed is the error of a command that was killed, or has exited with a status other than 0.
 var ErrCommandFailed = errors.New("the command has failed")
 
-// LogCommand adds a command that has ended to OperatorLog. It returns an ErrCommandFailed unless the status is 0.
-func (o *Options) LogCommand(host string, args []string, began time.Time, status int, stdout, stderr *bytes.Buffer) error {
+// LogCommand adds a command that has ended to CommandLog. It returns an ErrCommandFailed unless the status is 0.
+func LogCommand(dir, host string, args []string, began time.Time, status int, stdout, stderr *bytes.Buffer) error {
 	transcript := fmt.Sprintf("%s$ troupe %s: status %d after %.1f s\n%.1000s\n%.2000s", host, strings.Join(args, " "),
 		status, time.Since(began).Seconds(), bytes.TrimSpace(stdout.Bytes()), stderr)
-	log, err := o.OpenLog(OperatorLog)
+	log, err := OpenLog(dir, CommandLog)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package chaos
+package stuck
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/internal/library"
 	"troupe/bench/servers"
 	"troupe/wire"
@@ -37,7 +39,7 @@ type probeWriter struct {
 // write sets stuckRoot. Like an application, it waits for the reply for as long as its connection lasts.
 func (w *probeWriter) write(ctx context.Context, data []byte) (err error) {
 	if w.conn == nil {
-		if w.conn, err = DialAs(ctx, Superuser, w.addr); err != nil {
+		if w.conn, err = operator.DialAs(ctx, chaos.Superuser, w.addr); err != nil {
 			return err
 		}
 	}
@@ -51,12 +53,12 @@ func (w *probeWriter) write(ctx context.Context, data []byte) (err error) {
 
 func (w *probeWriter) close(ctx context.Context) {
 	if w.conn != nil {
-		CloseSession(ctx, w.conn)
+		operator.CloseSession(ctx, w.conn)
 	}
 }
 
 // writeAsNewClient opens a session on the victim, and writes once.
-func (s *stuckStep) writeAsNewClient(ctx context.Context) error {
+func (s *step) writeAsNewClient(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.writeTimeout())
 	defer cancel()
 	w := &probeWriter{addr: s.Addr(s.victim)}
@@ -65,16 +67,16 @@ func (s *stuckStep) writeAsNewClient(ctx context.Context) error {
 }
 
 // startClients connects a writer to each server, and a lock holder of each library to the victim.
-func (s *stuckStep) startClients() error {
+func (s *step) startClients() error {
 	if err := s.installLocks(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, s.options.RecoveryTimeout+clientStartTimeout)
+	ctx, cancel := context.WithTimeout(s.Context(), s.options.RecoveryTimeout+clientStartTimeout)
 	defer cancel()
-	if err := RetryUntil(ctx, func() error { return s.resetZnodes(ctx) }); err != nil {
+	if err := chaos.RetryUntil(ctx, func() error { return s.resetZnodes(ctx) }); err != nil {
 		return err
 	}
-	for _, kind := range s.options.stuck.lockKinds {
+	for _, kind := range s.options.lockKinds {
 		if err := s.startLock(ctx, kind); err != nil {
 			return err
 		}
@@ -82,13 +84,13 @@ func (s *stuckStep) startClients() error {
 	return s.startWriters()
 }
 
-func (s *stuckStep) startWriters() error {
-	ctx, cancel := context.WithTimeout(s.ctx, s.options.RecoveryTimeout)
+func (s *step) startWriters() error {
+	ctx, cancel := context.WithTimeout(s.Context(), s.options.RecoveryTimeout)
 	defer cancel()
 	for v := range s.Servers {
 		w := &probeWriter{addr: s.Addr(v)}
 		s.writers = append(s.writers, w)
-		if err := RetryUntil(ctx, func() error { return w.write(ctx, nil) }); err != nil {
+		if err := chaos.RetryUntil(ctx, func() error { return w.write(ctx, nil) }); err != nil {
 			return err
 		}
 	}
@@ -97,7 +99,7 @@ func (s *stuckStep) startWriters() error {
 
 // startLock starts a library's holder and waiter. On an overloaded machine, the holder's session may expire while its
 // process is still starting. They then start again, on another znode.
-func (s *stuckStep) startLock(ctx context.Context, kind library.Kind) error {
+func (s *step) startLock(ctx context.Context, kind library.Kind) error {
 	o := s.libraries
 	o.Servers = slices.Delete(slices.Clone(o.Servers), s.victim, s.victim+1)
 	for attempt := 1; ; attempt++ {
@@ -108,7 +110,7 @@ func (s *stuckStep) startLock(ctx context.Context, kind library.Kind) error {
 		}
 		var state library.LockState
 		var failure error
-		late := RetryUntil(ctx, func() error {
+		late := chaos.RetryUntil(ctx, func() error {
 			if state, failure = lock.State(); failure == nil && !state.Waiting && !state.Granted {
 				return fmt.Errorf("the %s client does not get its lock", kind)
 			}
@@ -129,8 +131,8 @@ func (s *stuckStep) startLock(ctx context.Context, kind library.Kind) error {
 }
 
 // installLocks prepares the lock holders of the libraries that this machine has, once in a run.
-func (s *stuckStep) installLocks() error {
-	setup := &s.options.stuck
+func (s *step) installLocks() error {
+	setup := s.options
 	s.libraries.Dir = filepath.Join(s.options.Dir, "locks")
 	if setup.lockKinds != nil {
 		return nil
@@ -150,41 +152,41 @@ func (s *stuckStep) installLocks() error {
 }
 
 // resetZnodes replaces what the clients of the previous stuck fault have left.
-func (s *stuckStep) resetZnodes(ctx context.Context) error {
-	conn, err := DialAs(ctx, Superuser, s.Addrs(0)...)
+func (s *step) resetZnodes(ctx context.Context) error {
+	conn, err := operator.DialAs(ctx, chaos.Superuser, s.Addrs(0)...)
 	if err != nil {
 		return err
 	}
-	defer CloseSession(ctx, conn)
-	if err := DeleteSubtree(ctx, conn, stuckRoot); err != nil {
+	defer operator.CloseSession(ctx, conn)
+	if err := operator.DeleteSubtree(ctx, conn, stuckRoot); err != nil {
 		return err
 	}
 	_, err = conn.Create(ctx, stuckRoot, nil, wire.OpenACL, wire.ModePersistent)
 	return err
 }
 
-func (s *stuckStep) stopClients() (err error) {
+func (s *step) stopClients() (err error) {
 	for _, lock := range s.locks {
 		err = errors.Join(err, lock.Kill())
 	}
 	for _, w := range s.writers {
-		w.close(s.ctx)
+		w.close(s.Context())
 	}
 	s.writers = nil
 	return err
 }
 
 // keepWriting writes through all healthy servers, at least once, and until a condition holds. It reports whether no write
-// has had to wait for longer than Options.MaxPause.
-func (s *stuckStep) keepWriting(isDone func() bool) bool {
+// has had to wait for longer than Settings.MaxPause.
+func (s *step) keepWriting(isDone func() bool) bool {
 	interval := quietWriteInterval
 	var data []byte
 	if s.outcome.Busy {
 		interval = busyWriteInterval
-		data = RandomBytes(s.rnd, busyWriteBytes)
+		data = operator.RandomBytes(s.Rand(), busyWriteBytes)
 	}
 	for {
-		if servers.Sleep(s.ctx, interval) != nil {
+		if servers.Sleep(s.Context(), interval) != nil {
 			return false
 		}
 		if err := s.writeThroughHealthyServers(data); err != nil || isDone() {
@@ -194,15 +196,15 @@ func (s *stuckStep) keepWriting(isDone func() bool) bool {
 	}
 }
 
-func (s *stuckStep) writeThroughHealthyServers(data []byte) error {
+func (s *step) writeThroughHealthyServers(data []byte) error {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(s.ctx, s.options.MaxPause)
+	ctx, cancel := context.WithTimeout(s.Context(), s.options.MaxPause)
 	defer cancel()
 	errs := make([]error, len(s.Servers))
 	var writing sync.WaitGroup
 	for _, v := range s.healthy() {
 		writing.Go(func() {
-			if err := RetryUntil(ctx, func() error { return s.writers[v].write(ctx, data) }); err != nil {
+			if err := chaos.RetryUntil(ctx, func() error { return s.writers[v].write(ctx, data) }); err != nil {
 				errs[v] = fmt.Errorf("server.%d is healthy, but has taken no write for %v (%w)", v+1, s.options.MaxPause, err)
 			}
 		})

@@ -1,8 +1,10 @@
-package chaos
+package production
 
 import (
 	"math/rand/v2"
 	"time"
+
+	"troupe/bench/chaos/operator"
 )
 
 // Profile is the configuration of a run of the workload "production".
@@ -32,36 +34,36 @@ type Profile struct {
 	FourLetterWords   string `json:"fourLetterWords"`   // the whitelist; "" for the default
 }
 
-// drawProfile draws the configuration from the seed, and lowers the client load. Flags that the user has set take precedence.
-func (o *Options) drawProfile(isSet func(flag string) bool) {
-	rnd := rand.New(rand.NewPCG(o.Seed, profileStream))
+// DrawProfile draws the configuration from the seed, and lowers the client load. Flags that the user has set take precedence.
+func (o *Options) DrawProfile(isSet func(flag string) bool) {
+	rnd := rand.New(rand.NewPCG(o.Seed, operator.ProfileStream))
 	if !o.ManualProfile { // which has the defaults of these flags
-		setUnless(isSet("servers"), &o.Voters, Pick(rnd, 3, 3, 5))
+		setUnless(isSet("servers"), &o.Voters, operator.Pick(rnd, 3, 3, 5))
 		setUnless(isSet("observers"), &o.Observers, rnd.IntN(2))
-		setUnless(isSet("tls"), &o.TLS, Pick(rnd, false, true))
-		setUnless(isSet("linearizable-reads"), &o.LinearizableReads, Pick(rnd, false, false, true))
+		setUnless(isSet("tls"), &o.TLS, operator.Pick(rnd, false, true))
+		setUnless(isSet("linearizable-reads"), &o.LinearizableReads, operator.Pick(rnd, false, false, true))
 	}
 	setUnless(isSet("sessions"), &o.Sessions, o.Voters+o.Observers+1)
 	setUnless(isSet("pace"), &o.OpInterval, 200*time.Millisecond)
-	setUnless(isSet("holders"), &o.Holders, 2)
-	o.maxLockHold = 500 * time.Millisecond // each grant starts four processes
+	setUnless(isSet("holders"), &o.Recipes.Holders, 2)
+	o.Recipes.MaxHold = 500 * time.Millisecond // each grant starts four processes
 	o.Profile = Profile{
-		SelfManaged:       Pick(rnd, false, true),
+		SelfManaged:       operator.Pick(rnd, false, true),
 		Voters:            o.Voters,
 		Observers:         o.Observers,
 		QuorumTLS:         o.TLS,
-		ClientTLS:         Pick(rnd, false, true),
-		SASL:              Pick(rnd, false, true),
+		ClientTLS:         operator.Pick(rnd, false, true),
+		SASL:              operator.Pick(rnd, false, true),
 		LinearizableReads: o.LinearizableReads,
-		MemoryLimitMiB:    Pick(rnd, 256, 512, 1024),
-		MaxRequestBytes:   Pick(rnd, 1<<20-1, 1<<20-1, 4<<20),
-		SnapCount:         Pick(rnd, 200, 1000, 10000),
-		Audit:             Pick(rnd, false, true),
-		ReadOnlyMode:      Pick(rnd, false, true) && !o.LinearizableReads, // a server refuses both together
-		LocalSessions:     Pick(rnd, false, false, true),
-		Aged:              Pick(rnd, false, true),
+		MemoryLimitMiB:    operator.Pick(rnd, 256, 512, 1024),
+		MaxRequestBytes:   operator.Pick(rnd, 1<<20-1, 1<<20-1, 4<<20),
+		SnapCount:         operator.Pick(rnd, 200, 1000, 10000),
+		Audit:             operator.Pick(rnd, false, true),
+		ReadOnlyMode:      operator.Pick(rnd, false, true) && !o.LinearizableReads, // a server refuses both together
+		LocalSessions:     operator.Pick(rnd, false, false, true),
+		Aged:              operator.Pick(rnd, false, true),
 	}
-	o.Profile.drawAddresses(rand.New(rand.NewPCG(o.Seed, addressStream)))
+	o.Profile.drawAddresses(rand.New(rand.NewPCG(o.Seed, operator.AddressStream)))
 	if o.ManualProfile {
 		o.Profile = o.Profile.likeManual()
 		o.Profile.Grants = o.PreviousBinary == "" // release 0.14.0 refuses to start with them
@@ -89,11 +91,11 @@ func (p Profile) likeManual() Profile {
 
 // drawAddresses draws how the servers are addressed.
 func (p *Profile) drawAddresses(rnd *rand.Rand) {
-	p.HostNames = Pick(rnd, false, true)
-	p.WildcardSelf = Pick(rnd, false, true) && !p.SelfManaged
-	p.ClientPortInLine = Pick(rnd, false, true) && !p.SelfManaged
-	p.TLSPortOnly = Pick(rnd, false, true) && !p.ClientTLS
-	p.FourLetterWords = Pick(rnd, "*", "", "", "conf,mntr") // the harness itself needs conf and mntr
+	p.HostNames = operator.Pick(rnd, false, true)
+	p.WildcardSelf = operator.Pick(rnd, false, true) && !p.SelfManaged
+	p.ClientPortInLine = operator.Pick(rnd, false, true) && !p.SelfManaged
+	p.TLSPortOnly = operator.Pick(rnd, false, true) && !p.ClientTLS
+	p.FourLetterWords = operator.Pick(rnd, "*", "", "", "conf,mntr") // the harness itself needs conf and mntr
 }
 
 func setUnless[T any](keep bool, option *T, value T) {

@@ -1,24 +1,24 @@
-package chaos
+package stuck
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/checks"
 )
 
 // The faults that make one part of one server stuck, while the rest of the server goes on.
 const (
-	HangDisk    Fault = "hang-disk"
-	BlockOutput Fault = "block-output"
-	StallActor  Fault = "stall-actor"
+	HangDisk    chaos.Fault = "hang-disk"
+	BlockOutput chaos.Fault = "block-output"
+	StallActor  chaos.Fault = "stall-actor"
 )
-
-// stuckFault has the traits of those faults.
-const stuckFault = traitStuck | traitExclusive | traitOptIn
 
 // The words of --stuck.
 const (
@@ -31,15 +31,16 @@ const (
 	noRestart    = "no-restart"
 )
 
-var stuckWords = []string{roleLeader, roleFollower, roleObserver, loadQuiet, loadBusy, withRestart, noRestart}
+// Words are the values of --stuck.
+var Words = []string{roleLeader, roleFollower, roleObserver, loadQuiet, loadBusy, withRestart, noRestart}
 
 // stallableKinds lists the targets of StallActor and SlowActor. The actor "reader" is missing, because it exists only without a quorum.
-var stallableKinds = slices.Concat(actorKinds, []string{"members", "quorum", "frame"})
+var stallableKinds = slices.Concat(chaos.ActorKinds, []string{"members", "quorum", "frame"})
 
 const megabit = 1_000_000
 
-// StuckScenario says how a stuck or slow fault hits.
-type StuckScenario struct {
+// Scenario says how a stuck or slow fault hits.
+type Scenario struct {
 	Role          string `json:"role"`
 	Busy          bool   `json:"busy"`                    // otherwise the only writes are the oracle's, a few seconds apart
 	Restart       bool   `json:"restart"`                 // a healthy server is restarted during the fault
@@ -48,7 +49,7 @@ type StuckScenario struct {
 	BothWays      bool   `json:"bothWays,omitempty"`      // otherwise only the direction from the leader is slow
 }
 
-func (s StuckScenario) String() string {
+func (s Scenario) String() string {
 	text := loadQuiet + " " + s.Role
 	if s.Busy {
 		text = loadBusy + " " + s.Role
@@ -68,68 +69,75 @@ func (s StuckScenario) String() string {
 	return text
 }
 
-// StuckOutcome is what the clients have seen of a stuck fault.
-type StuckOutcome struct {
-	StuckScenario
-	LongestPause time.Duration `json:"longestPause"` // of the writes on a healthy server, in nanoseconds
-	Serves       bool          `json:"serves"`       // the stuck server took a new client's write at the end of the fault
-	LocksPassed  int           `json:"locksPassed"`  // the number of locks that the stuck server's clients have lost
+// outcome is what the clients have seen of a stuck fault.
+type outcome struct {
+	Scenario
+	LongestPause time.Duration `json:"-"`           // of the writes on a healthy server
+	Serves       bool          `json:"serves"`      // the stuck server took a new client's write at the end of the fault
+	LocksPassed  int           `json:"locksPassed"` // the number of locks that the stuck server's clients have lost
 
 	Applied    []string           `json:"-"` // the names of the checks that were applied
 	Violations []checks.Violation `json:"-"`
 }
 
-func (s *StuckOutcome) Summary() string {
+func (s *outcome) observation() *chaos.Observation {
+	wasSkipped := func(c checks.Check) bool { return !slices.Contains(s.Applied, c.Name) }
+	return &chaos.Observation{Summary: s.summary(), LongestPause: s.LongestPause, HasPausedLoad: !s.Busy, Detail: s,
+		Applied: slices.DeleteFunc(slices.Clone(Checks), wasSkipped), Violations: s.Violations}
+}
+
+func (s *outcome) summary() string {
 	state := "did not serve"
 	if s.Serves {
 		state = "served"
 	}
 	return fmt.Sprintf("%v: writes paused for %d ms; the stuck server %s; %s passed on",
-		s.StuckScenario, s.LongestPause.Milliseconds(), state, plural(s.LocksPassed, "lock"))
+		s.Scenario, s.LongestPause.Milliseconds(), state, chaos.Plural(s.LocksPassed, "lock"))
 }
 
-// checkStuckOptions returns what is wrong with the options of the stuck faults.
-func (o *Options) checkStuckOptions() (wrong []error) {
-	for _, word := range o.StuckWords {
-		if !slices.Contains(stuckWords, word) {
-			wrong = append(wrong, fmt.Errorf("stuck %q: want some of %s", word, strings.Join(stuckWords, ", ")))
+// Check returns what is wrong with the settings, for an ensemble with so many observers.
+func (s Settings) Check(observers int) error {
+	var wrong []error
+	for _, word := range s.Words {
+		if !slices.Contains(Words, word) {
+			wrong = append(wrong, fmt.Errorf("stuck %q: want some of %s", word, strings.Join(Words, ", ")))
 		}
 	}
-	for _, kind := range o.StuckActors {
+	for _, kind := range s.Actors {
 		if !slices.Contains(stallableKinds, kind) {
 			wrong = append(wrong, fmt.Errorf("stuck-actors %q: want some of %s", kind, strings.Join(stallableKinds, ", ")))
 		}
 	}
-	if o.Observers == 0 && slices.Contains(o.StuckWords, roleObserver) {
+	if observers == 0 && slices.Contains(s.Words, roleObserver) {
 		wrong = append(wrong, fmt.Errorf("--stuck %s needs --observers", roleObserver))
 	}
-	if o.MaxPause <= 0 || o.MaxPause > time.Minute {
-		wrong = append(wrong, fmt.Errorf("max-pause %v: want a positive time of at most 1m", o.MaxPause))
+	if s.MaxPause <= 0 || s.MaxPause > time.Minute {
+		wrong = append(wrong, fmt.Errorf("max-pause %v: want a positive time of at most 1m", s.MaxPause))
 	}
-	return wrong
+	return errors.Join(wrong...)
 }
 
 // DrawScenario draws the scenario of a stuck step. The kinds of actors take turns, so it needs the run's earlier faults.
-func (o *Options) DrawScenario(step FaultStep, earlier []FaultEvent) StuckScenario {
-	rnd := rand.New(rand.NewPCG(step.Seed, scenarioStream))
-	s := StuckScenario{
-		Busy:    Pick(rnd, narrow([]string{loadQuiet, loadBusy}, o.StuckWords...)...) == loadBusy,
-		Restart: Pick(rnd, narrow([]string{withRestart, noRestart}, o.StuckWords...)...) == withRestart,
+func (r *Runner) DrawScenario(planned chaos.FaultStep, earlier []chaos.FaultEvent) Scenario {
+	rnd := rand.New(rand.NewPCG(planned.Seed, operator.ScenarioStream))
+	s := Scenario{
+		Busy:    operator.Pick(rnd, narrow([]string{loadQuiet, loadBusy}, r.Words...)...) == loadBusy,
+		Restart: operator.Pick(rnd, narrow([]string{withRestart, noRestart}, r.Words...)...) == withRestart,
 	}
 	roles := []string{roleLeader, roleFollower}
-	if o.Observers > 0 {
+	if r.Observers > 0 {
 		roles = append(roles, roleObserver)
 	}
-	roles = narrow(roles, o.StuckWords...)
-	if step.Fault == StallActor || step.Fault == SlowActor {
+	roles = narrow(roles, r.Words...)
+	if planned.Fault == StallActor || planned.Fault == SlowActor {
 		turn := 0
 		for _, e := range earlier {
-			if e.Fault == step.Fault {
+			if e.Fault == planned.Fault {
 				turn++
 			}
 		}
-		kinds := narrow(stallableKinds, o.StuckActors...)
-		order := rand.New(rand.NewPCG(o.Seed, scenarioStream)).Perm(len(kinds))
+		kinds := narrow(stallableKinds, r.Actors...)
+		order := rand.New(rand.NewPCG(r.Seed, operator.ScenarioStream)).Perm(len(kinds))
 		s.Actor = kinds[order[turn%len(kinds)]]
 	}
 	switch s.Actor { // these exist only in their roles
@@ -138,8 +146,8 @@ func (o *Options) DrawScenario(step FaultStep, earlier []FaultEvent) StuckScenar
 	case "follower":
 		roles = narrow(roles, roleFollower, roleObserver)
 	}
-	s.Role = Pick(rnd, roles...)
-	if step.Fault == SlowLink {
+	s.Role = operator.Pick(rnd, roles...)
+	if planned.Fault == SlowLink {
 		s.BitsPerSecond = megabit
 		if s.Role != roleLeader {
 			s.BitsPerSecond *= 1 + rnd.IntN(3)

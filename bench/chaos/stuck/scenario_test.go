@@ -1,30 +1,34 @@
 //go:build integration
 
-package chaos
+package stuck
 
 import (
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"troupe/bench/chaos"
 )
 
+func newRunner() *Runner { return NewRunner(new(chaos.Defaults()), Settings{MaxPause: time.Second}) }
+
 // drawScenarios returns the scenarios of a plan with one stuck fault.
-func drawScenarios(o Options, fault Fault, span time.Duration) (all []StuckScenario) {
-	var earlier []FaultEvent
-	for _, step := range PlanFaults(o.Seed, []Fault{fault}, span) {
+func drawScenarios(o *Runner, fault chaos.Fault, span time.Duration) (all []Scenario) {
+	var earlier []chaos.FaultEvent
+	for _, step := range chaos.PlanFaults(o.Seed, []chaos.Fault{fault}, span) {
 		all = append(all, o.DrawScenario(step, earlier))
-		earlier = append(earlier, FaultEvent{Fault: fault})
+		earlier = append(earlier, chaos.FaultEvent{Fault: fault})
 	}
 	return all
 }
 
 func TestDrawScenario_DrawsEveryCombinationThatIsNotRuledOut(t *testing.T) {
 	for words, want := range map[string]int{"": 12, "quiet": 6, "leader observer restart": 4, "follower busy no-restart": 1} {
-		o := Defaults()
+		o := newRunner()
 		o.Observers = 1
-		o.StuckWords = strings.Fields(words)
-		seen := make(map[StuckScenario]bool)
+		o.Words = strings.Fields(words)
+		seen := make(map[Scenario]bool)
 		for _, s := range drawScenarios(o, HangDisk, time.Hour) {
 			seen[s] = true
 		}
@@ -35,7 +39,7 @@ func TestDrawScenario_DrawsEveryCombinationThatIsNotRuledOut(t *testing.T) {
 }
 
 func TestDrawScenario_HitsEachKindOfActorInTurnWhereItExists(t *testing.T) {
-	drawn := drawScenarios(Defaults(), StallActor, time.Hour)
+	drawn := drawScenarios(newRunner(), StallActor, time.Hour)
 	var firstKinds []string
 	for _, s := range drawn[:len(stallableKinds)] {
 		firstKinds = append(firstKinds, s.Actor)
@@ -50,12 +54,12 @@ func TestDrawScenario_HitsEachKindOfActorInTurnWhereItExists(t *testing.T) {
 	}
 }
 
-func TestOptions_RefuseWrongStuckScenarios(t *testing.T) {
-	o := Defaults()
-	o.StuckWords = []string{"calm", roleObserver}
-	o.StuckActors = []string{"nobody"}
+func TestSettings_RefuseWrongStuckScenarios(t *testing.T) {
+	o := newRunner()
+	o.Words = []string{"calm", roleObserver}
+	o.Actors = []string{"nobody"}
 	o.MaxPause = 0
-	err := o.check()
+	err := o.Check(0)
 	for _, want := range []string{`"calm": want some of leader`, `"nobody": want some of txlog`, "needs --observers", "max-pause 0s"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -65,7 +69,7 @@ func TestOptions_RefuseWrongStuckScenarios(t *testing.T) {
 
 func TestDrawScenario_GivesASlowLinkItsBandwidth(t *testing.T) {
 	rates := map[string][]int{}
-	for _, s := range drawScenarios(Defaults(), SlowLink, time.Hour) {
+	for _, s := range drawScenarios(newRunner(), SlowLink, time.Hour) {
 		rates[s.Role] = append(rates[s.Role], s.BitsPerSecond/megabit)
 	}
 	for role, want := range map[string][]int{roleLeader: {1}, roleFollower: {1, 2, 3}} {
@@ -76,9 +80,9 @@ func TestDrawScenario_GivesASlowLinkItsBandwidth(t *testing.T) {
 }
 
 func TestDrawScenario_SlowsALeadersLinksInOneDirectionOrBoth(t *testing.T) {
-	drawn := drawScenarios(Defaults(), SlowLink, time.Hour)
+	drawn := drawScenarios(newRunner(), SlowLink, time.Hour)
 	for _, both := range []bool{false, true} {
-		if !slices.ContainsFunc(drawn, func(s StuckScenario) bool { return s.Role == roleLeader && s.BothWays == both }) {
+		if !slices.ContainsFunc(drawn, func(s Scenario) bool { return s.Role == roleLeader && s.BothWays == both }) {
 			t.Errorf("no leader gets BothWays = %v", both)
 		}
 	}

@@ -1,4 +1,4 @@
-package chaos
+package recipes
 
 import (
 	"bufio"
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"troupe/actors/sys/subprocess"
+	"troupe/bench/chaos"
 	"troupe/bench/checks"
 	"troupe/bench/internal/mesh"
 	"troupe/bench/servers"
@@ -50,7 +51,7 @@ type holder struct {
 	supervisor int
 	pids       [2]int // of the command and its child
 
-	// These fields are guarded by the mutex of the RecipeWorkload.
+	// These fields are guarded by the mutex of the Workload.
 	paused    bool // a fault has paused its processes, so it may overlap with later holders
 	releasing bool
 }
@@ -60,9 +61,18 @@ func (h *holder) isAlive() bool {
 	return slices.ContainsFunc(h.pids[:], func(pid int) bool { return syscall.Kill(pid, 0) == nil })
 }
 
-// RecipeWorkload is a set of machines that run the recipe commands as real processes.
-type RecipeWorkload struct {
-	options  *Options
+// Settings configure the machines.
+type Settings struct {
+	Holders        int           // the number of machines
+	SessionTimeout time.Duration // of their commands
+	Flags          []string      // further flags of their commands
+	MaxHold        time.Duration // the longest time for which a holder keeps the lock, unless it is pinned
+}
+
+// Workload is a set of machines that run the recipe commands as real processes.
+type Workload struct {
+	options  *chaos.Options
+	settings Settings
 	began    time.Time
 	machines []*machine
 	Operator *Operator
@@ -82,10 +92,11 @@ type RecipeWorkload struct {
 	Violations []checks.Violation
 }
 
-func StartRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *Operator) (w *RecipeWorkload, err error) {
-	w = &RecipeWorkload{options: o, Operator: op, began: time.Now()}
+// Start starts the machines.
+func Start(ctx context.Context, o *chaos.Options, settings Settings, e *mesh.Ensemble, op *Operator) (w *Workload, err error) {
+	w = &Workload{options: o, settings: settings, Operator: op, began: time.Now()}
 	ctx, w.stop = context.WithCancel(ctx)
-	for i := range o.Holders {
+	for i := range settings.Holders {
 		m := &machine{name: fmt.Sprint("machine.", i+1)}
 		m.dir = filepath.Join(o.Dir, m.name)
 		w.machines = append(w.machines, m)
@@ -104,7 +115,7 @@ func StartRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *
 	return w, nil
 }
 
-func (w *RecipeWorkload) startMachine(m *machine, e *mesh.Ensemble) (err error) {
+func (w *Workload) startMachine(m *machine, e *mesh.Ensemble) (err error) {
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {
 		return err
 	}
@@ -134,15 +145,15 @@ func (m *machine) configFile() string    { return filepath.Join(m.dir, "config")
 func (m *machine) instancesFile() string { return filepath.Join(m.dir, "instances") }
 
 // command returns a troupe command that runs on a machine.
-func (w *RecipeWorkload) command(m *machine, args ...string) *exec.Cmd {
-	common := []string{args[0], "--server", m.network.ConnectString(), "--session-timeout", w.options.SessionTimeout.String(), "--connect-timeout", "0"}
-	cmd := exec.Command(w.options.Binary, slices.Concat(common, w.options.RecipeFlags, args[1:])...)
+func (w *Workload) command(m *machine, args ...string) *exec.Cmd {
+	common := []string{args[0], "--server", m.network.ConnectString(), "--session-timeout", w.settings.SessionTimeout.String(), "--connect-timeout", "0"}
+	cmd := exec.Command(w.options.Binary, slices.Concat(common, w.settings.Flags, args[1:])...)
 	cmd.Stderr = m.log
 	return cmd
 }
 
 // Close ends all processes and proxies.
-func (w *RecipeWorkload) Close() (err error) {
+func (w *Workload) Close() (err error) {
 	w.stop()
 	w.loops.Wait()
 	for _, m := range w.machines {
@@ -160,7 +171,7 @@ func (w *RecipeWorkload) Close() (err error) {
 }
 
 // contend runs "troupe lock" once. It lets the command hold the lock for a moment, or for as long as holders are pinned.
-func (w *RecipeWorkload) contend(ctx context.Context, m *machine) error {
+func (w *Workload) contend(ctx context.Context, m *machine) error {
 	if err := w.await(ctx, w.admitContender); err != nil {
 		return err
 	}
@@ -185,7 +196,7 @@ func (w *RecipeWorkload) contend(ctx context.Context, m *machine) error {
 	defer context.AfterFunc(ctx, func() { _ = h.wrapper.Kill() })() // Kill fails only if the process cannot be signalled
 	if _, err := fmt.Fscanln(bufio.NewReader(output), &h.token, &h.supervisor, &h.pids[0], &h.pids[1]); err == nil {
 		w.onGrant(h)
-		_ = servers.Sleep(ctx, rand.N(w.options.maxLockHold)) // if ctx has ended, the process is killed
+		_ = servers.Sleep(ctx, rand.N(w.settings.MaxHold)) // if ctx has ended, the process is killed
 		_ = w.await(ctx, func() bool {
 			h.releasing = !w.Pinned || !h.wrapper.Running()
 			return h.releasing
@@ -205,7 +216,7 @@ func (w *RecipeWorkload) contend(ctx context.Context, m *machine) error {
 }
 
 // admitContender counts a new contender, unless the lock is being drained. The caller holds the mutex.
-func (w *RecipeWorkload) admitContender() bool {
+func (w *Workload) admitContender() bool {
 	if !w.draining {
 		w.contending++
 	}
@@ -213,7 +224,7 @@ func (w *RecipeWorkload) admitContender() bool {
 }
 
 // onGrant checks a new holder against the earlier ones. It compares no clocks: an overlap is two processes that exist at once.
-func (w *RecipeWorkload) onGrant(h *holder) {
+func (w *Workload) onGrant(h *holder) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.holders = slices.DeleteFunc(w.holders, func(earlier *holder) bool { return !earlier.isAlive() })
@@ -234,7 +245,7 @@ func (w *RecipeWorkload) onGrant(h *holder) {
 }
 
 // pin keeps holders from releasing the lock until unpin, and returns the present holder.
-func (w *RecipeWorkload) pin(ctx context.Context) (h *holder, err error) {
+func (w *Workload) pin(ctx context.Context) (h *holder, err error) {
 	w.WithLock(func() { w.Pinned = true })
 	err = w.await(ctx, func() bool {
 		if len(w.holders) == 0 {
@@ -246,26 +257,26 @@ func (w *RecipeWorkload) pin(ctx context.Context) (h *holder, err error) {
 	return h, err
 }
 
-func (w *RecipeWorkload) Unpin() { w.WithLock(func() { w.Pinned = false }) }
+func (w *Workload) Unpin() { w.WithLock(func() { w.Pinned = false }) }
 
 // awaitGrant waits for a grant after the given number of grants.
-func (w *RecipeWorkload) awaitGrant(ctx context.Context, after int) error {
+func (w *Workload) awaitGrant(ctx context.Context, after int) error {
 	return w.await(ctx, func() bool { return w.Grants > after })
 }
 
-func (w *RecipeWorkload) grantCount() (grants int) {
+func (w *Workload) grantCount() (grants int) {
 	w.WithLock(func() { grants = w.Grants })
 	return grants
 }
 
-func (w *RecipeWorkload) WithLock(do func()) {
+func (w *Workload) WithLock(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
 }
 
 // await polls a condition, which is called with the mutex held.
-func (w *RecipeWorkload) await(ctx context.Context, holds func() bool) error {
+func (w *Workload) await(ctx context.Context, holds func() bool) error {
 	for {
 		done := false
 		w.WithLock(func() { done = holds() })
@@ -278,11 +289,11 @@ func (w *RecipeWorkload) await(ctx context.Context, holds func() bool) error {
 	}
 }
 
-func (w *RecipeWorkload) reportViolation(check, format string, args ...any) {
+func (w *Workload) reportViolation(check, format string, args ...any) {
 	w.WithLock(func() { w.violateLocked(check, format, args...) })
 }
 
-func (w *RecipeWorkload) violateLocked(check, format string, args ...any) {
+func (w *Workload) violateLocked(check, format string, args ...any) {
 	description := fmt.Sprintf("at %.1f s, ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
 	w.Violations = append(w.Violations, checks.Violation{CheckName: check, Description: description, At: time.Since(w.began)})
 }

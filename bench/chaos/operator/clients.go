@@ -1,18 +1,19 @@
-package chaos
+package operator
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"troupe/actors/sys/thread"
+	"troupe/bench/chaos"
 	"troupe/bench/clients"
 	"troupe/bench/internal/history"
 	"troupe/wire"
@@ -62,21 +63,13 @@ func DeleteSubtree(ctx context.Context, conn *client.Conn, root string) error {
 	return nil
 }
 
-func RandomBytes(rnd *rand.Rand, size int) []byte {
-	data := make([]byte, 0, size+8)
-	for len(data) < size {
-		data = binary.LittleEndian.AppendUint64(data, rnd.Uint64())
-	}
-	return data[:size]
-}
-
 func AdminRequest(ctx context.Context, browser *http.Client, method, path, body string) error {
 	request, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080"+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("Authorization", "digest "+Superuser)
+	request.Header.Set("Authorization", "digest "+chaos.Superuser)
 	response, err := browser.Do(request)
 	if err != nil {
 		return err
@@ -87,4 +80,18 @@ func AdminRequest(ctx context.Context, browser *http.Client, method, path, body 
 		return fmt.Errorf("%s %s: %s: %.300s", method, path, response.Status, text)
 	}
 	return err
+}
+
+// TransportOn returns a transport that connects from a machine, because an admin server listens on its loopback address.
+func TransportOn(enterMachine func() error) *http.Transport {
+	return &http.Transport{DialContext: func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+		err = thread.RunOnLockedThread(func() (err error) {
+			if err := enterMachine(); err != nil {
+				return err
+			}
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+			return err
+		})
+		return conn, err
+	}}
 }

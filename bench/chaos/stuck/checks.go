@@ -1,4 +1,4 @@
-package chaos
+package stuck
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,7 +16,8 @@ import (
 	"time"
 
 	"troupe/actors/sys/subprocess"
-	"troupe/actors/sys/thread"
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/checks"
 	"troupe/bench/servers/alarms"
 	"troupe/cluster/health"
@@ -30,8 +30,8 @@ const (
 	checkRejoins   = "rejoins"
 )
 
-// stuckChecks lists what is checked during and after each stuck fault.
-var stuckChecks = []checks.Check{
+// Checks lists what is checked during and after each stuck fault.
+var Checks = []checks.Check{
 	{Name: checkMajority, Summary: "one stuck server does not stop the others' writes",
 		Guarantee: "every healthy server takes writes again within --max-pause, also after the restart of a healthy server"},
 	{Name: checkWarned, Summary: "a lock's owner is disconnected before the lock passes on",
@@ -46,7 +46,7 @@ var stuckChecks = []checks.Check{
 const answerTimeout = 5 * time.Second
 
 // writeTimeout is how long a new client waits for its write. A slow actor may serve slowly.
-func (s *stuckStep) writeTimeout() time.Duration {
+func (s *step) writeTimeout() time.Duration {
 	if s.fault == SlowActor {
 		return s.options.MaxPause
 	}
@@ -54,17 +54,17 @@ func (s *stuckStep) writeTimeout() time.Duration {
 }
 
 // record notes that a check was applied, and its violation, if any.
-func (s *stuckStep) record(check string, violation error) {
-	s.outcome.Applied = union(s.outcome.Applied, check)
-	if violation == nil || s.ctx.Err() != nil {
+func (s *step) record(check string, violation error) {
+	s.outcome.Applied = chaos.Union(s.outcome.Applied, check)
+	if violation == nil || s.Context().Err() != nil {
 		return
 	}
-	description := fmt.Sprintf("%s on server.%d (%v): %v", s.fault, s.victim+1, s.outcome.StuckScenario, violation)
+	description := fmt.Sprintf("%s on server.%d (%v): %v", s.fault, s.victim+1, s.outcome.Scenario, violation)
 	s.outcome.Violations = append(s.outcome.Violations, checks.Violation{CheckName: check, Description: strings.ReplaceAll(description, "\n", "; ")})
 }
 
 // checkLocks returns an error only if a library's process has failed.
-func (s *stuckStep) checkLocks() error {
+func (s *step) checkLocks() error {
 	for _, lock := range s.locks {
 		state, err := lock.State()
 		if err != nil {
@@ -83,8 +83,8 @@ func (s *stuckStep) checkLocks() error {
 }
 
 // awaitServingOrReported returns nil as soon as the victim takes a write, or each of three sources has reported it.
-func (s *stuckStep) awaitServingOrReported() error {
-	ctx, cancel := context.WithTimeout(s.ctx, s.options.MaxPause+s.writeTimeout())
+func (s *step) awaitServingOrReported() error {
+	ctx, cancel := context.WithTimeout(s.Context(), s.options.MaxPause+s.writeTimeout())
 	defer cancel()
 	type source struct {
 		name    string
@@ -95,7 +95,7 @@ func (s *stuckStep) awaitServingOrReported() error {
 		{"troupe ensemble health", s.healthReportsVictim},
 		{"troupe status", s.statusReportsVictim},
 	}
-	return RetryEvery(ctx, 500*time.Millisecond, func() error {
+	return chaos.RetryEvery(ctx, 500*time.Millisecond, func() error {
 		writeErr := s.writeAsNewClient(ctx)
 		s.outcome.Serves = writeErr == nil
 		switch {
@@ -116,7 +116,7 @@ func (s *stuckStep) awaitServingOrReported() error {
 	})
 }
 
-func (s *stuckStep) healthReportsVictim(ctx context.Context) bool {
+func (s *step) healthReportsVictim(ctx context.Context) bool {
 	output, _ := s.runCommand(ctx, s.healthy()[0], "ensemble", "health", "zoo.cfg", "--json") // a report says more than the exit status
 	var report health.Report
 	if json.NewDecoder(strings.NewReader(output)).Decode(&report) != nil {
@@ -126,31 +126,31 @@ func (s *stuckStep) healthReportsVictim(ctx context.Context) bool {
 	return report.Status != health.Healthy || wasEvicted
 }
 
-func (s *stuckStep) statusReportsVictim(ctx context.Context) bool {
+func (s *step) statusReportsVictim(ctx context.Context) bool {
 	output, err := s.runCommand(ctx, s.victim, "status", "zoo.cfg")
-	return errors.Is(err, ErrCommandFailed) || strings.Contains(output, "Warning:")
+	return errors.Is(err, operator.ErrCommandFailed) || strings.Contains(output, "Warning:")
 }
 
 // checkHealthy returns an error unless "troupe ensemble health" succeeds.
-func (s *stuckStep) checkHealthy(ctx context.Context) error {
+func (s *step) checkHealthy(ctx context.Context) error {
 	_, err := s.runCommand(ctx, 0, "ensemble", "health", "zoo.cfg")
 	return err
 }
 
 // checkRejoin waits until the victim is healthy again, and then checks the logs. It returns an error if the victim is not.
-func (s *stuckStep) checkRejoin() error {
-	err := s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return RetryEvery(in.ctx, pollInterval, func() error {
-			if err := s.writeAsNewClient(in.ctx); err != nil {
+func (s *step) checkRejoin() error {
+	err := s.within(s.options.RecoveryTimeout, func(in *chaos.Injector) error {
+		return chaos.RetryEvery(in.Context(), chaos.PollInterval, func() error {
+			if err := s.writeAsNewClient(in.Context()); err != nil {
 				return err
 			}
-			if err := s.checkReady(in.ctx); err != nil {
+			if err := s.checkReady(in.Context()); err != nil {
 				return err
 			}
-			if _, err := s.runCommand(in.ctx, s.victim, "status", "zoo.cfg"); err != nil {
+			if _, err := s.runCommand(in.Context(), s.victim, "status", "zoo.cfg"); err != nil {
 				return err
 			}
-			return s.checkHealthy(in.ctx)
+			return s.checkHealthy(in.Context())
 		})
 	})
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *stuckStep) checkRejoin() error {
 }
 
 // markLogs notes where the servers' logs end before the fault.
-func (s *stuckStep) markLogs() error {
+func (s *step) markLogs() error {
 	for _, server := range s.Servers {
 		info, err := os.Stat(server.LogPath)
 		if err != nil {
@@ -172,7 +172,7 @@ func (s *stuckStep) markLogs() error {
 	return nil
 }
 
-func (s *stuckStep) findFalseAlarms() (all error) {
+func (s *step) findFalseAlarms() (all error) {
 	for v, server := range s.Servers {
 		log, err := os.Open(server.LogPath)
 		if err != nil {
@@ -189,29 +189,15 @@ func (s *stuckStep) findFalseAlarms() (all error) {
 }
 
 // checkReady returns an error unless the victim's /readyz answers 200.
-func (s *stuckStep) checkReady(ctx context.Context) error {
-	browser := &http.Client{Timeout: answerTimeout, Transport: TransportOn(s.ServerSpec(s.victim).EnterNamespace)}
+func (s *step) checkReady(ctx context.Context) error {
+	browser := &http.Client{Timeout: answerTimeout, Transport: operator.TransportOn(s.ServerSpec(s.victim).EnterNamespace)}
 	defer browser.CloseIdleConnections()
-	return AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
-}
-
-// TransportOn returns a transport that connects from a machine, because an admin server listens on its loopback address.
-func TransportOn(enterMachine func() error) *http.Transport {
-	return &http.Transport{DialContext: func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		err = thread.RunOnLockedThread(func() (err error) {
-			if err := enterMachine(); err != nil {
-				return err
-			}
-			conn, err = new(net.Dialer).DialContext(ctx, network, address)
-			return err
-		})
-		return conn, err
-	}}
+	return operator.AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
 }
 
 // runCommand runs a troupe command on a server's machine, and returns its output. If ctx ends first, it does not wait for
 // the killed process, which cannot exit while it is blocked on a frozen file system.
-func (s *stuckStep) runCommand(ctx context.Context, v int, args ...string) (string, error) {
+func (s *step) runCommand(ctx context.Context, v int, args ...string) (string, error) {
 	began := time.Now()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command(s.options.Binary, args...)
@@ -227,5 +213,5 @@ func (s *stuckStep) runCommand(ctx context.Context, v int, args ...string) (stri
 		return "", errors.Join(fmt.Errorf("troupe %s does not end", strings.Join(args, " ")), child.Signal(syscall.SIGKILL))
 	case <-child.Exited():
 	}
-	return stdout.String() + stderr.String(), s.options.LogCommand(fmt.Sprint("server.", v+1), args, began, child.ExitCode(), &stdout, &stderr)
+	return stdout.String() + stderr.String(), operator.LogCommand(s.options.Dir, fmt.Sprint("server.", v+1), args, began, child.ExitCode(), &stdout, &stderr)
 }

@@ -1,4 +1,4 @@
-package chaos
+package recipes
 
 import (
 	"context"
@@ -63,7 +63,7 @@ func (op *Operator) expectMissing(ctx context.Context, path string) error {
 }
 
 // churnConfig keeps changing the configuration until ctx ends, and checks that no file is incomplete or goes back.
-func (w *RecipeWorkload) churnConfig(ctx context.Context) {
+func (w *Workload) churnConfig(ctx context.Context) {
 	const interval = 200 * time.Millisecond
 	highest := make([]int, len(w.machines))
 	for servers.Sleep(ctx, interval) == nil {
@@ -83,7 +83,7 @@ func (w *RecipeWorkload) churnConfig(ctx context.Context) {
 }
 
 // compareFiles returns an error unless every machine has the latest configuration, and lists all instances.
-func (w *RecipeWorkload) compareFiles(ctx context.Context) error {
+func (w *Workload) compareFiles(ctx context.Context) error {
 	config, _, err := w.Operator.readLatest(ctx, configPath)
 	if err != nil {
 		return err
@@ -103,26 +103,4 @@ func (w *RecipeWorkload) compareFiles(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// RetryUntil repeats an attempt until it succeeds. If ctx ends first, it returns the last error that ctx has not caused.
-func RetryUntil(ctx context.Context, attempt func() error) error {
-	return RetryEvery(ctx, 50*time.Millisecond, attempt)
-}
-
-// RetryEvery is RetryUntil with a given pause between the attempts.
-func RetryEvery(ctx context.Context, pause time.Duration, attempt func() error) error {
-	var last error
-	for {
-		err := attempt()
-		if err == nil {
-			return nil
-		}
-		if last == nil || ctx.Err() == nil {
-			last = err
-		}
-		if servers.Sleep(ctx, pause) != nil {
-			return last
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package chaos
+package stuck
 
 import (
 	"context"
@@ -8,14 +8,16 @@ import (
 	"sync"
 	"time"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/servers"
 	"troupe/wire/client"
 )
 
 // The faults that make one part of one server slow. They share the scenarios and the checks of the stuck faults.
 const (
-	SlowLink  Fault = "slow-link"
-	SlowActor Fault = "slow-actor"
+	SlowLink  chaos.Fault = "slow-link"
+	SlowActor chaos.Fault = "slow-actor"
 )
 
 // slowMessageTime is what SlowActor adds to each message: far too little for the actor to count as stuck.
@@ -37,14 +39,14 @@ var (
 )
 
 // limitLink limits the bandwidth from one server to another, and back if the scenario says so, until liftLimits.
-func (s *stuckStep) limitLink(from, to int) error {
+func (s *step) limitLink(from, to int) error {
 	if err := s.limitDirection(from, to); err != nil || !s.outcome.BothWays {
 		return err
 	}
 	return s.limitDirection(to, from)
 }
 
-func (s *stuckStep) limitDirection(from, to int) error {
+func (s *step) limitDirection(from, to int) error {
 	lift, err := s.LimitRate(from, to, s.outcome.BitsPerSecond)
 	if err == nil {
 		s.linkLifts = append(s.linkLifts, lift)
@@ -52,7 +54,7 @@ func (s *stuckStep) limitDirection(from, to int) error {
 	return err
 }
 
-func (s *stuckStep) liftLimits() (err error) {
+func (s *step) liftLimits() (err error) {
 	for _, lift := range s.linkLifts {
 		err = errors.Join(err, lift())
 	}
@@ -65,9 +67,9 @@ func (s *stuckStep) liftLimits() (err error) {
 const slowLeaderRounds = 3
 
 // slowLeadersBriefly slows down one leader after another, each until the others take writes again.
-func (s *stuckStep) slowLeadersBriefly() error {
-	err := s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return RetryUntil(in.ctx, func() error { return s.resetZnodes(in.ctx) })
+func (s *step) slowLeadersBriefly() error {
+	err := s.within(s.options.RecoveryTimeout, func(in *chaos.Injector) error {
+		return chaos.RetryUntil(in.Context(), func() error { return s.resetZnodes(in.Context()) })
 	})
 	if err != nil {
 		return err
@@ -76,7 +78,7 @@ func (s *stuckStep) slowLeadersBriefly() error {
 		if err := s.pickVictim(); err != nil {
 			return err
 		}
-		s.affected = union(s.affected, s.victim)
+		s.MarkAffected(s.victim)
 		if err := s.startWriters(); err != nil {
 			return err
 		}
@@ -92,13 +94,13 @@ func (s *stuckStep) slowLeadersBriefly() error {
 }
 
 // congestLinks limits the victim's links under a burst. It reports whether the healthy servers have taken writes meanwhile.
-func (s *stuckStep) congestLinks() (tookWrites bool, err error) {
+func (s *step) congestLinks() (tookWrites bool, err error) {
 	congest := s.congestLearner
 	if s.outcome.Role == roleLeader {
 		congest = s.congestLeader
 	}
-	data := RandomBytes(s.rnd, steadyBurst.writes*steadyBurst.bytes) // the largest burst
-	ctx, cancel := context.WithCancel(s.ctx)
+	data := operator.RandomBytes(s.Rand(), steadyBurst.writes*steadyBurst.bytes) // the largest burst
+	ctx, cancel := context.WithCancel(s.Context())
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- congest(ctx, data) }()
@@ -111,7 +113,7 @@ func (s *stuckStep) congestLinks() (tookWrites bool, err error) {
 }
 
 // congestLearner limits the victim's links. After the burst the leadership moves, and that news waits behind the writes.
-func (s *stuckStep) congestLearner(ctx context.Context, data []byte) error {
+func (s *step) congestLearner(ctx context.Context, data []byte) error {
 	leader, err := s.Leader(ctx)
 	if err != nil {
 		return err
@@ -129,7 +131,7 @@ func (s *stuckStep) congestLearner(ctx context.Context, data []byte) error {
 
 // congestLeader limits the victim's links, to one learner after another. Followers that lose their leader together elect
 // each other. One that loses it alone links to it again, and so they may take turns for as long as the links are slow.
-func (s *stuckStep) congestLeader(ctx context.Context, data []byte) error {
+func (s *step) congestLeader(ctx context.Context, data []byte) error {
 	const stagger = 600 * time.Millisecond
 	load := suddenBurst
 	if s.outcome.BothWays {
@@ -149,18 +151,18 @@ func (s *stuckStep) congestLeader(ctx context.Context, data []byte) error {
 }
 
 // writeBurst returns once each write is acknowledged, or lost with its connection. The other writers judge the ensemble.
-func (s *stuckStep) writeBurst(ctx context.Context, through int, load burst, data []byte) error {
+func (s *step) writeBurst(ctx context.Context, through int, load burst, data []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, s.options.RecoveryTimeout)
 	defer cancel()
 	var conn *client.Conn
-	err := RetryUntil(ctx, func() (err error) {
-		conn, err = DialAs(ctx, Superuser, s.Addr(through))
+	err := chaos.RetryUntil(ctx, func() (err error) {
+		conn, err = operator.DialAs(ctx, chaos.Superuser, s.Addr(through))
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("open the session for the burst: %w", err)
 	}
-	defer CloseSession(ctx, conn)
+	defer operator.CloseSession(ctx, conn)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	for i, began := 0, time.Now(); i < load.writes; i++ {
@@ -173,14 +175,14 @@ func (s *stuckStep) writeBurst(ctx context.Context, through int, load burst, dat
 }
 
 // transferLeadershipFrom has the operator move the leadership to another healthy voter.
-func (s *stuckStep) transferLeadershipFrom(ctx context.Context, leader int) error {
+func (s *step) transferLeadershipFrom(ctx context.Context, leader int) error {
 	ctx, cancel := context.WithTimeout(ctx, s.options.RecoveryTimeout)
 	defer cancel()
 	next := 0
 	for next == leader || next == s.victim {
 		next++
 	}
-	return RetryUntil(ctx, func() error {
+	return chaos.RetryUntil(ctx, func() error {
 		// A self-managed server's id is not its position.
 		id, err := s.serverID(ctx, next)
 		if err == nil {
@@ -190,7 +192,7 @@ func (s *stuckStep) transferLeadershipFrom(ctx context.Context, leader int) erro
 	})
 }
 
-func (s *stuckStep) serverID(ctx context.Context, v int) (id string, err error) {
+func (s *step) serverID(ctx context.Context, v int) (id string, err error) {
 	conf, err := s.Servers[v].FourLetterWord(ctx, "conf")
 	if err != nil {
 		return "", err

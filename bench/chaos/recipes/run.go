@@ -1,4 +1,6 @@
-package chaos
+// Package recipes is the workload "recipes". Its clients are processes of the commands lock, register and mirror, and are
+// checked while they run.
+package recipes
 
 import (
 	"context"
@@ -9,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/bench/chaos"
 	"troupe/bench/checks"
 	"troupe/bench/internal/mesh"
 	"troupe/bench/internal/report"
@@ -16,50 +19,44 @@ import (
 	"troupe/wire/recipe"
 )
 
-// The workloads of a run.
-const (
-	RequestsWorkload   = "requests"   // sessions that record their requests; see Run
-	RecipesWorkload    = "recipes"    // the commands lock, register and mirror; see RunRecipes
-	ProductionWorkload = "production" // both, with a backup and an operator; see RunProduction
-
-	applicationWorkload = "application" // "requests" beside the user's command, which selects it
-)
+// Name is the value of --workload.
+const Name = "recipes"
 
 const (
 	checkExclusive = "one-holder"
 	checkTokens    = "tokens"
 	checkLive      = "granted"
-	checkNoOrphans = "no-orphans"
+	CheckNoOrphans = "no-orphans"
 	checkFiles     = "files"
 )
 
-// recipeChecks lists the guarantees that the workload "recipes" is checked for.
-var recipeChecks = []checks.Check{
+// Checks lists the guarantees that the workload "recipes" is checked for.
+var Checks = []checks.Check{
 	{Name: checkExclusive, Summary: "two commands never run under one lock",
 		Guarantee: "no process of an unpaused holder's command exists when the next holder's command starts"},
 	{Name: checkTokens, Summary: "fencing tokens only rise",
 		Guarantee: "each grant has a higher fencing token than the grant before it"},
 	{Name: checkLive, Summary: "the lock passes on after every fault",
 		Guarantee: "the lock passes on when its holder fails, and is granted again after every fault"},
-	{Name: checkNoOrphans, Summary: "an unused lock leaves no znode behind",
+	{Name: CheckNoOrphans, Summary: "an unused lock leaves no znode behind",
 		Guarantee: "the lock's directory disappears when all contenders have exited; needs the fault empty-lock"},
 	{Name: checkFiles, Summary: "mirrored files catch up, and never go back",
 		Guarantee: "mirrored files never go back, and after every fault have the latest value and all instances"},
 }
 
-// RecipeReport holds the results of a run of the workload "recipes".
-type RecipeReport struct {
-	Header
+// Report holds the results of a run of the workload "recipes".
+type Report struct {
+	chaos.Header
 	Target     string             `json:"target"`
 	Seed       uint64             `json:"seed"`
 	Grants     int                `json:"grants"`
 	LostLocks  int                `json:"lostLocks"` // holders that were stopped because they could not renew their lock
-	Events     []FaultEvent       `json:"events"`
+	Events     []chaos.FaultEvent `json:"events"`
 	Violations []checks.Violation `json:"violations"`
 }
 
-// RunRecipes is like Run for the workload "recipes".
-func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
+// Run is like chaos.Run for the workload "recipes".
+func Run(ctx context.Context, o chaos.Options, settings Settings) (r *Report, err error) {
 	err = o.WithEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
 		c, err := recipe.Connect(ctx, strings.Join(e.Addrs(0), ","))
 		if err != nil {
@@ -74,36 +71,36 @@ func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
 		if err := op.ChangeConfig(ctx); err != nil {
 			return err
 		}
-		w, err := StartRecipeWorkload(ctx, &o, e, op)
+		w, err := Start(ctx, &o, settings, e, op)
 		if err != nil {
 			return err
 		}
-		o.recipes = w
-		events, err := o.recipeSteps(ctx, e)
+		o.Injections = w.injections()
+		events, err := w.runSteps(ctx, e)
 		if err := errors.Join(err, w.Close(), context.Cause(ctx)); err != nil {
 			return err
 		}
-		r = &RecipeReport{Target: o.Target, Seed: o.Seed, Grants: w.Grants, LostLocks: w.lostLocks, Events: events, Violations: w.Violations}
+		r = &Report{Target: o.Target, Seed: o.Seed, Grants: w.Grants, LostLocks: w.lostLocks, Events: events, Violations: w.Violations}
 		return nil
 	})
 	return r, err
 }
 
-// recipeSteps injects the planned faults. It stops at the first step with a violation.
-func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []FaultEvent, err error) {
-	w := o.recipes
+// runSteps injects the planned faults. It stops at the first step with a violation.
+func (w *Workload) runSteps(ctx context.Context, e *mesh.Ensemble) (events []chaos.FaultEvent, err error) {
+	o := w.options
 	damaged := make(map[int]bool)
 	if !w.AwaitRecovery(ctx, "the start") {
 		return nil, nil
 	}
-	for i, s := range PlanFaults(o.Seed, o.Faults, o.Duration) {
+	for i, s := range chaos.PlanFaults(o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
 			return events, err
 		}
-		if s.Fault.info().has(hitsClients) {
+		if s.Fault.HitsClients() {
 			s.Duration = 0 // these faults last until they have had their effect, so the time may end before the plan
 		}
-		fault := StepName(s.Fault, s.ConcurrentFault)
+		fault := chaos.StepName(s.Fault, s.ConcurrentFault)
 		var kept *holder // in every other step, one holder tries to keep the lock throughout
 		if i%2 == 0 {
 			pinning, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
@@ -121,7 +118,7 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 		stopChurn()
 		churn.Wait()
 		outcome := ""
-		if kept != nil && !s.Fault.info().has(hitsClients) {
+		if kept != nil && !s.Fault.HitsClients() {
 			outcome = "; the holder was stopped"
 			if kept.isAlive() {
 				outcome = "; the holder kept its lock"
@@ -131,7 +128,7 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 			outcome += "; " + event.Detail
 		}
 		w.Unpin()
-		events = AppendFault(events, event)
+		events = chaos.AppendFault(events, event)
 		if err != nil {
 			w.reportViolation(checkLive, "%s: %v", fault, err)
 			return events, nil
@@ -147,37 +144,36 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 }
 
 // AwaitRecovery waits until the lock is granted again and all files are current. It reports whether no check is violated.
-func (w *RecipeWorkload) AwaitRecovery(ctx context.Context, after string) (healthy bool) {
+func (w *Workload) AwaitRecovery(ctx context.Context, after string) (healthy bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.options.RecoveryTimeout)
 	defer cancel()
 	// One grant for each machine, so that a contender that blocks the queue reaches its front.
 	if err := w.awaitGrant(ctx, w.grantCount()+len(w.machines)); err != nil {
 		w.reportViolation(checkLive, "the lock has stopped being granted after %s", after)
-	} else if err := RetryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
+	} else if err := chaos.RetryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
 		w.reportViolation(checkFiles, "after %s, %v", after, err)
 	}
 	w.WithLock(func() { healthy = len(w.Violations) == 0 })
 	return healthy
 }
 
-func (r *RecipeReport) document() *document {
-	return &document{
+func (r *Report) Document() *chaos.Document {
+	return chaos.Findings{
 		Header: &r.Header,
-		summary: fmt.Sprintf("%s, seed %d: %s, %s, %s stopped after losing the lock", r.Target, r.Seed,
-			plural(len(r.Events), "fault"), plural(r.Grants, "grant"), plural(r.LostLocks, "holder")),
-		checks:     checkResults(recipeChecks, r.Violations, r.whySkipped),
-		violations: r.Violations,
-		events:     r.Events,
-		faults:     faultTable(r.Events, nil),
-	}
+		Summary: fmt.Sprintf("%s, seed %d: %s, %s, %s stopped after losing the lock", r.Target, r.Seed,
+			chaos.Plural(len(r.Events), "fault"), chaos.Plural(r.Grants, "grant"), chaos.Plural(r.LostLocks, "holder")),
+		Checks:     chaos.CheckResults(Checks, r.Violations, r.whySkipped),
+		Violations: r.Violations,
+		Events:     r.Events,
+	}.Document()
 }
 
-func (r *RecipeReport) whySkipped(c checks.Check) string {
-	if c.Name == checkNoOrphans && !slices.ContainsFunc(r.Events, func(e FaultEvent) bool { return e.Fault == EmptyLock }) {
+func (r *Report) whySkipped(c checks.Check) string {
+	if c.Name == CheckNoOrphans && !slices.ContainsFunc(r.Events, func(e chaos.FaultEvent) bool { return e.Fault == EmptyLock }) {
 		return "the fault empty-lock has not run"
 	}
 	return ""
 }
 
 // Save writes the report into a directory.
-func (r *RecipeReport) Save(dir string) error { return saveSummary(dir, r) }
+func (r *Report) Save(dir string) error { return chaos.SaveSummary(dir, r) }

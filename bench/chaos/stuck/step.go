@@ -1,18 +1,18 @@
-package chaos
+package stuck
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
 	"time"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/operator"
 	"troupe/bench/internal/library"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/internal/volume"
 	"troupe/bench/servers"
 )
 
@@ -26,48 +26,12 @@ const (
 	settleTime = time.Second
 )
 
-// stuckSetup is what the stuck faults of a run share.
-type stuckSetup struct {
-	volumes   map[string]*volume.Volume // by the directory of a server
-	output    servers.Output            // of the servers that start from now on
-	lockKinds []library.Kind            // the libraries that this machine has; nil before the first stuck fault
-}
-
-// ServerOutput returns where a server that starts now must write its output.
-func (o *Options) ServerOutput() servers.Output { return o.stuck.output }
-
-// MountVolumes puts the directories of an ensemble's servers on file systems of their own, if the run hangs disks.
-func (o *Options) MountVolumes(ensembleDir string) error {
-	if !slices.Contains(o.Faults, HangDisk) {
-		return nil
-	}
-	if o.stuck.volumes == nil {
-		o.stuck.volumes = make(map[string]*volume.Volume)
-	}
-	for i := range o.Voters + o.Observers {
-		dir := filepath.Join(ensembleDir, fmt.Sprint("server.", i+1))
-		v, err := volume.Mount(dir)
-		if err != nil {
-			return err
-		}
-		o.stuck.volumes[dir] = v
-	}
-	return nil
-}
-
-func (o *Options) unmountVolumes() (err error) {
-	for _, v := range o.stuck.volumes {
-		err = errors.Join(err, v.Close())
-	}
-	return err
-}
-
-// stuckStep is one stuck fault, from its preparation until the server has rejoined.
-type stuckStep struct {
-	*injector
-	options    *Options
-	fault      Fault
-	outcome    *StuckOutcome
+// step is one stuck fault, from its preparation until the server has rejoined.
+type step struct {
+	*chaos.Injector
+	options    *Runner
+	fault      chaos.Fault
+	outcome    *outcome
 	victim     int
 	libraries  library.Options // Servers has the address of each server, by its index
 	locks      []*library.Lock
@@ -76,26 +40,27 @@ type stuckStep struct {
 	linkLifts  []func() error // end the limits of SlowLink
 }
 
-// RunStuckStep is like RunStep for a stuck fault. Violations are in the event. An error means that the run cannot go on.
-func (o *Options) RunStuckStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, step FaultStep,
-	scenario StuckScenario, libraries library.Options) (event FaultEvent, err error) {
-	event = FaultEvent{Fault: step.Fault, InjectedAt: time.Since(began), Stuck: &StuckOutcome{StuckScenario: scenario}}
-	in, err := o.newInjector(ctx, e, damaged, step.Seed)
+// RunStep is like chaos.Options.RunStep for a stuck fault. Violations are in the event. An error means that the run cannot go on.
+func (r *Runner) RunStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, planned chaos.FaultStep,
+	scenario Scenario, libraries library.Options) (event chaos.FaultEvent, err error) {
+	event = chaos.FaultEvent{Fault: planned.Fault, InjectedAt: time.Since(began)}
+	in, err := r.NewInjector(ctx, e, damaged, planned.Seed)
 	if err != nil {
-		return FaultEvent{Stuck: event.Stuck}, err
+		return chaos.FaultEvent{Observed: new(chaos.Observation)}, err
 	}
-	s := &stuckStep{injector: in, options: o, fault: step.Fault, outcome: event.Stuck, libraries: libraries}
+	s := &step{Injector: in, options: r, fault: planned.Fault, outcome: &outcome{Scenario: scenario}, libraries: libraries}
 	defer func() {
-		o.stuck.output = servers.OutputRedirected
+		r.output = servers.OutputRedirected
 		err = errors.Join(err, s.stopClients())
-		event.AffectedServers = ServerNumbers(s.affected)
+		event.AffectedServers = chaos.ServerNumbers(s.Affected())
 		event.End(time.Since(began), err)
-		for i := range event.Stuck.Violations {
-			event.Stuck.Violations[i].At = event.RecoveredAt
+		for i := range s.outcome.Violations {
+			s.outcome.Violations[i].At = event.RecoveredAt
 		}
+		event.Observed = s.outcome.observation()
 	}()
 	if s.fault == SlowLink && scenario.Role == roleLeader {
-		if err := s.slowLeadersBriefly(); err != nil || event.IsViolated() {
+		if err := s.slowLeadersBriefly(); err != nil || len(s.outcome.Violations) > 0 {
 			event.RepairedAt = time.Since(began)
 			return event, err
 		}
@@ -119,19 +84,17 @@ func (o *Options) RunStuckStep(ctx context.Context, e *mesh.Ensemble, began time
 }
 
 // within calls an action with an injector whose context ends after some time.
-func (s *stuckStep) within(limit time.Duration, action func(*injector) error) error {
-	in := *s.injector
-	ctx, cancel := context.WithTimeout(s.ctx, limit)
+func (s *step) within(limit time.Duration, action func(*chaos.Injector) error) error {
+	ctx, cancel := context.WithTimeout(s.Context(), limit)
 	defer cancel()
-	in.ctx = ctx
-	return action(&in)
+	return action(s.WithContext(ctx))
 }
 
 // prepare picks the victim in a healthy ensemble, and connects the oracle's clients.
-func (s *stuckStep) prepare() error {
+func (s *step) prepare() error {
 	timeout := s.options.RecoveryTimeout
 	// A server with latent damage might not come back from a restart, which would be a second fault.
-	if err := s.within(timeout, func(in *injector) error { return in.wipeCorrupted(-1) }); err != nil {
+	if err := s.within(timeout, func(in *chaos.Injector) error { return in.WipeCorrupted(-1) }); err != nil {
 		return err
 	}
 	if err := s.pickVictim(); err != nil {
@@ -139,7 +102,7 @@ func (s *stuckStep) prepare() error {
 	}
 	candidates := []int{s.victim}
 	if s.outcome.Role == roleLeader {
-		candidates = allServers(s.injector) // a restart moves the leadership
+		candidates = s.Online() // a restart moves the leadership
 	}
 	if err := s.switchOutput(candidates); err != nil {
 		return err
@@ -149,51 +112,51 @@ func (s *stuckStep) prepare() error {
 			return err
 		}
 	}
-	s.affected = union(s.affected, s.victim)
+	s.MarkAffected(s.victim)
 	if err := s.startClients(); err != nil {
 		return err
 	}
 	if err := s.markLogs(); err != nil {
 		return err
 	}
-	return servers.Sleep(s.ctx, settleTime)
+	return servers.Sleep(s.Context(), settleTime)
 }
 
-func (s *stuckStep) pickVictim() error {
-	return s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return RetryEvery(in.ctx, pollInterval, func() error {
-			if err := s.checkHealthy(in.ctx); err != nil {
+func (s *step) pickVictim() error {
+	return s.within(s.options.RecoveryTimeout, func(in *chaos.Injector) error {
+		return chaos.RetryEvery(in.Context(), chaos.PollInterval, func() error {
+			if err := s.checkHealthy(in.Context()); err != nil {
 				return err
 			}
-			candidates := servers.ServersInMode(in.ctx, s.Servers, s.outcome.Role)
+			candidates := servers.ServersInMode(in.Context(), s.Servers, s.outcome.Role)
 			if len(candidates) == 0 {
 				return fmt.Errorf("the ensemble has no %s", s.outcome.Role)
 			}
-			s.victim = Pick(s.rnd, candidates...)
+			s.victim = operator.Pick(s.Rand(), candidates...)
 			return nil
 		})
 	})
 }
 
 // switchOutput restarts those of some servers that do not log in the way that the fault needs.
-func (s *stuckStep) switchOutput(some []int) error {
-	output, matters := map[Fault]servers.Output{HangDisk: servers.OutputLogFile, BlockOutput: servers.OutputPipe}[s.fault]
+func (s *step) switchOutput(some []int) error {
+	output, matters := map[chaos.Fault]servers.Output{HangDisk: servers.OutputLogFile, BlockOutput: servers.OutputPipe}[s.fault]
 	if !matters {
 		return nil
 	}
-	s.options.stuck.output = output
+	s.options.output = output
 	for _, v := range some {
 		if s.Servers[v].Output() == output {
 			continue
 		}
-		err := s.within(s.options.RecoveryTimeout, func(in *injector) error {
-			if err := in.terminate(syscall.SIGTERM, v); err != nil {
+		err := s.within(s.options.RecoveryTimeout, func(in *chaos.Injector) error {
+			if err := in.Terminate(syscall.SIGTERM, v); err != nil {
 				return err
 			}
-			if err := in.start(v); err != nil {
+			if err := in.StartServers(v); err != nil {
 				return err
 			}
-			return RetryEvery(in.ctx, pollInterval, func() error { return s.checkHealthy(in.ctx) })
+			return chaos.RetryEvery(in.Context(), chaos.PollInterval, func() error { return s.checkHealthy(in.Context()) })
 		})
 		if err != nil {
 			return err
@@ -203,10 +166,10 @@ func (s *stuckStep) switchOutput(some []int) error {
 }
 
 // stick injects the fault, and returns the function that lifts it.
-func (s *stuckStep) stick() (lift func() error, err error) {
+func (s *step) stick() (lift func() error, err error) {
 	switch s.fault {
 	case HangDisk:
-		v := s.options.stuck.volumes[s.Dir(s.victim)]
+		v := s.options.volumes[s.Dir(s.victim)]
 		return v.Thaw, v.Freeze()
 	case BlockOutput:
 		unblock, err := s.Servers[s.victim].BlockOutput()
@@ -220,16 +183,16 @@ func (s *stuckStep) stick() (lift func() error, err error) {
 }
 
 // delayActors adds a time to each message of all actors of a kind.
-func (s *stuckStep) delayActors(perMessage time.Duration) (lift func() error, err error) {
+func (s *step) delayActors(perMessage time.Duration) (lift func() error, err error) {
 	const renewal = 250 * time.Millisecond // the command catches only the messages of the next second
 	server := s.Servers[s.victim]
 	delay := func(by time.Duration) error {
-		return sendCommand(server, fmt.Sprint("delay ", s.outcome.Actor, " ", by.Milliseconds()))
+		return chaos.SendCommand(server, fmt.Sprint("delay ", s.outcome.Actor, " ", by.Milliseconds()))
 	}
 	if err := delay(perMessage); err != nil {
 		return nil, err
 	}
-	renewing, stop := context.WithCancel(s.ctx)
+	renewing, stop := context.WithCancel(s.Context())
 	var renewer sync.WaitGroup
 	var renewalErr error
 	renewer.Go(func() {
@@ -245,7 +208,7 @@ func (s *stuckStep) delayActors(perMessage time.Duration) (lift func() error, er
 }
 
 // observe applies the checks that hold while the part is stuck.
-func (s *stuckStep) observe() error {
+func (s *step) observe() error {
 	if s.fault == SlowLink {
 		if tookWrites, err := s.congestLinks(); err != nil || !tookWrites {
 			return errors.Join(err, s.checkLocks())
@@ -254,7 +217,7 @@ func (s *stuckStep) observe() error {
 	stuckAt := time.Now()
 	end := stuckAt.Add(minStuckTime)
 	if s.outcome.Restart {
-		if !s.keepWriting(after(stuckAt.Add(s.randomDuration(0, maxRestartDelay)))) {
+		if !s.keepWriting(after(stuckAt.Add(s.RandomDuration(0, maxRestartDelay)))) {
 			return s.checkLocks()
 		}
 		if err := s.restartHealthyServer(); err != nil {
@@ -280,30 +243,30 @@ func (s *stuckStep) observe() error {
 func after(t time.Time) func() bool { return func() bool { return time.Now().After(t) } }
 
 // healthy returns the indexes of the servers that are not stuck.
-func (s *stuckStep) healthy() []int {
-	return slices.DeleteFunc(allServers(s.injector), func(v int) bool { return v == s.victim })
+func (s *step) healthy() []int {
+	return slices.DeleteFunc(s.Online(), func(v int) bool { return v == s.victim })
 }
 
 // restartHealthyServer stops or kills a healthy server, mostly the leader, and starts it again. It does not wait for a quorum.
-func (s *stuckStep) restartHealthyServer() error {
-	v := Pick(s.rnd, s.healthy()...)
-	signal := Pick(s.rnd, syscall.SIGTERM, syscall.SIGKILL)
-	preferLeader := s.rnd.IntN(4) > 0
-	for _, leader := range s.ResponsiveServersInMode(s.ctx, roleLeader) {
+func (s *step) restartHealthyServer() error {
+	v := operator.Pick(s.Rand(), s.healthy()...)
+	signal := operator.Pick(s.Rand(), syscall.SIGTERM, syscall.SIGKILL)
+	preferLeader := s.Rand().IntN(4) > 0
+	for _, leader := range s.ResponsiveServersInMode(s.Context(), roleLeader) {
 		if preferLeader && leader != s.victim {
 			v = leader
 		}
 	}
-	s.affected = append(s.affected, v)
-	return s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		if err := in.terminate(signal, v); err != nil {
+	s.MarkAffected(v)
+	return s.within(s.options.RecoveryTimeout, func(in *chaos.Injector) error {
+		if err := in.Terminate(signal, v); err != nil {
 			return err
 		}
-		return in.StartWithoutWaitingForQuorum(in.ctx, v)
+		return in.StartWithoutWaitingForQuorum(in.Context(), v)
 	})
 }
 
 // dumpGoroutines makes the servers log their stacks while the part is still stuck.
-func (s *stuckStep) dumpGoroutines() error {
-	return errors.Join(s.signal(allServers(s.injector), syscall.SIGQUIT), servers.Sleep(s.ctx, time.Second))
+func (s *step) dumpGoroutines() error {
+	return errors.Join(s.Signal(s.Online(), syscall.SIGQUIT), servers.Sleep(s.Context(), time.Second))
 }
