@@ -9,11 +9,11 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admission"
 	"troupe/actors/config"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"

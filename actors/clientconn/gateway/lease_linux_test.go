@@ -14,12 +14,12 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admission"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsserver"

@@ -11,11 +11,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/datatest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/logreplay"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"troupe/bench/chaos"
-	"troupe/bench/chaos/production"
-	"troupe/bench/chaos/recipes"
+	"troupe/bench/cmd/chaos/internal/production"
+	"troupe/bench/cmd/chaos/internal/recipes"
 )
 
 func TestCommand_RefusesAnInvalidLineBeforeItCreatesAnything(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"troupe/bench/chaos"
-	"troupe/bench/chaos/operator"
-	"troupe/bench/chaos/procedure"
-	"troupe/bench/chaos/production"
-	"troupe/bench/chaos/recipes"
-	"troupe/bench/chaos/stuck"
+	"troupe/bench/cmd/chaos/internal/operator"
+	"troupe/bench/cmd/chaos/internal/procedure"
+	"troupe/bench/cmd/chaos/internal/production"
+	"troupe/bench/cmd/chaos/internal/recipes"
+	"troupe/bench/cmd/chaos/internal/stuck"
 	"troupe/bench/internal/report"
 )
 

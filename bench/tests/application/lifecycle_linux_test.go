@@ -14,7 +14,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/sys/proc"
-	"troupe/bench/internal/library"
+	"troupe/bench/tests/library"
 	"troupe/bench/tests/servertest"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/bench/internal/library"
 	"troupe/bench/servers"
+	"troupe/bench/tests/library"
 	"troupe/bench/tests/servertest"
 )
 

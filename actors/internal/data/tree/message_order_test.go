@@ -8,11 +8,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/supervise"
 	"troupe/wire"
 	"troupe/wire/schema"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
+	"troupe/actors/internal/actortest"
 	"troupe/cluster/election"
 	"troupe/cluster/quorum"
 	"troupe/wire"

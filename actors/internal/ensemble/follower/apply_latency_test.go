@@ -8,9 +8,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/require"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/ensemble/role"
 	"troupe/cluster/sessions"

@@ -3,8 +3,8 @@ package follower
 import (
 	"testing"
 
-	"troupe/actors/actortest"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/ensemble/role"
 	"troupe/wire/peermsg"

@@ -8,10 +8,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/data/txlog"
 	"troupe/actors/internal/ensemble/role"

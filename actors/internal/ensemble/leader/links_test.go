@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/ensemble/role"
 	"troupe/cluster/backlog"
 	"troupe/cluster/quorum"

@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
-	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/ensemble/role"
 	"troupe/cluster/zab"
 	"troupe/wire"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/txlog"
 	"troupe/actors/internal/ensemble/elector"
 	"troupe/cluster/node"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/ensemble/role"
 )
 

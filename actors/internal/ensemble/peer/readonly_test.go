@@ -6,8 +6,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/ensemble/clients"
 	"troupe/actors/internal/ensemble/role"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/actortest"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/internal/actortest"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/data/txlog"
 	"troupe/actors/internal/ensemble/leader"
