@@ -20,12 +20,18 @@ func commandLayer(dir string) int {
 	return slices.IndexFunc(commandLayers, func(layer string) bool { return strings.HasPrefix(dir+"/", layer+"/") })
 }
 
+// belowCommand returns a package's directory within cmd/troupe, without internal.
+func belowCommand(importPath string) (dir string, isInside bool) {
+	dir, isInside = strings.CutPrefix(importPath, version.Module+"/cmd/troupe/")
+	return strings.TrimPrefix(dir, "internal/"), isInside
+}
+
 func TestArch_CommandsImportOnlyLowerLayers(t *testing.T) {
-	prefix, groups := version.Module+"/cmd/troupe/", 0
+	groups := 0
 	isGroup := func(dir string) bool { return strings.HasPrefix(dir, "commands/") && strings.HasSuffix(dir, "cmd") }
 	ours(module(t), func(p *pkg) {
-		from, isBelow := strings.CutPrefix(p.ImportPath, prefix)
-		if !isBelow {
+		from, isInside := belowCommand(p.ImportPath)
+		if !isInside {
 			return
 		}
 		if commandLayer(from) < 0 {
@@ -35,8 +41,8 @@ func TestArch_CommandsImportOnlyLowerLayers(t *testing.T) {
 			groups++
 		}
 		for _, i := range p.Imports {
-			switch to, isBelow := strings.CutPrefix(i, prefix); {
-			case !isBelow:
+			switch to, isInside := belowCommand(i); {
+			case !isInside:
 			case commandLayer(to) > commandLayer(from):
 				t.Errorf("%s imports %s, which is a higher layer", from, to)
 			case isGroup(to):

@@ -186,7 +186,7 @@ func TestArch_OnlyPersistenceImportsLevelDB(t *testing.T) {
 // the injectable clock.
 func TestArch_BinaryHasNoTestCode(t *testing.T) {
 	all := module(t)
-	for _, of := range []string{"testing", "troupe/bench/tests/sim", "troupe/actors/internal/actortest", "troupe/bench/tests/servertest", "troupe/bench/tests/internal/disk"} {
+	for _, of := range []string{"testing", "troupe/actors/internal/actortest"} {
 		if all[of] == nil || slices.Contains(all["troupe/cmd/troupe"].Deps, of) {
 			t.Errorf("the test-only package %s is linked into the binary, or no longer exists", of)
 		}
@@ -257,7 +257,7 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 // test-server) may import a package of bench.
 func TestArch_OperatorCommandsDoNotImportTestHarness(t *testing.T) {
 	allowed := map[string][]string{
-		"troupe/cmd/troupe/internal/commands/testcmd":  {"troupe/bench/chaos", "troupe/bench/cmd/chaos/internal/procedure", "troupe/bench/cmd/chaos/internal/production", "troupe/bench/command"},
+		"troupe/cmd/troupe/internal/commands/testcmd":  {"troupe/bench/chaos", "troupe/bench/command"},
 		"troupe/cmd/troupe/internal/server/testserver": {"troupe/bench/zktest"},
 	}
 	all := module(t)

@@ -88,7 +88,7 @@ func TestLimits_DocumentedLimitsMatchTheCode(t *testing.T) {
 		{"grown by 2 % since", "actors/admission", `refuseGrowth\s+= 2\b`},
 		{"grown by 4 % since", "actors/admission", `evictGrowth\s+= 4\b`},
 		{"the session timeout, and at least 30 s", "actors/clientconn/session", `minDrainTimeout = 30 \* time.Second`},
-		{"a multiRead's results | 16 MiB", "actors/internal/data/tree", `maxMultiRead = 16 << 20`},
+		{"a multiRead's results | 16 MiB", "actors/data/tree", `maxMultiRead = 16 << 20`},
 		{"a client's identities | 8 KiB", "actors/clientconn/session", `maxIdentities = 8 << 10`},
 	} {
 		if !strings.Contains(limits, l.page) {

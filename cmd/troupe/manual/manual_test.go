@@ -52,7 +52,7 @@ var picture = regexp.MustCompile(`<img (src)="([^"]+)"`)
 func TestPages_HaveNoBrokenLinks(t *testing.T) {
 	top := filepath.Join("..", "..", "..")
 	var pages []string
-	for _, pattern := range []string{"README.md", "bench/*.md", "bench/*/*.md", ".github/*.md", ".github/contributing/*.md"} {
+	for _, pattern := range []string{"README.md", "bench/*.md", "bench/tests/*/*.md", ".github/*.md", ".github/contributing/*.md"} {
 		found, err := filepath.Glob(filepath.Join(top, pattern))
 		if err != nil || len(found) == 0 {
 			t.Fatalf("%s matches %v, error %v; want some pages", pattern, found, err)
