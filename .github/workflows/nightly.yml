@@ -15,7 +15,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       # Two steps have workflows of their own.
       - id: list
         run: echo "names=$(.ci/run list long | grep -vxE 'upgrades|kubernetes-all' | jq -Rsc 'split("\n")[:-1]')" >>"$GITHUB_OUTPUT"
@@ -41,23 +41,23 @@ jobs:
           apt-get update -qq
           apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl gcc git libatomic1 libc6-dev
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # for the previous release
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run "$STEP"
@@ -68,7 +68,7 @@ jobs:
         run: | # status 1 means only that a surviving server has written to its log meanwhile
           mkdir -p "$TROUPE_FAILURES"
           tar -czf failures.tar.gz -C "$TROUPE_FAILURES" --exclude='data/troupe' --exclude='data/troupe.*' --exclude=backup . || [ $? = 1 ]
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure() || cancelled()
         with:
           name: ${{ matrix.step }}
