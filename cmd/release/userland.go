@@ -19,21 +19,18 @@ import (
 
 // The release of Debian whose packages are the image's userland.
 const (
-	debianSuite   = "bookworm"
-	debianVersion = "12"
+	debianSuite   = "trixie"
+	debianVersion = "13"
 )
 
 // userlandPackages are the packages that start scripts and health checks need; apt adds their libraries. base-files has
 // the common licenses, and /etc/os-release for scanners. The official image's entry point, of which users mount edited
-// copies, calls gosu. usr-is-merged keeps apt from choosing an alternative that needs Perl.
+// copies, calls gosu.
 var userlandPackages = strings.Fields(`base-files bash coreutils curl findutils gosu grep gzip hostname libc-bin mawk netcat-openbsd
-	openssl procps sed tar usr-is-merged wget`)
+	openssl procps sed tar wget`)
 
 // alternatives are the links that the packages' installation scripts would create.
 var alternatives = [][2]string{{"awk", "mawk"}, {"nc", "nc.openbsd"}, {"netcat", "nc.openbsd"}, {"which", "which.debianutils"}}
-
-// mergedDirs are links into /usr.
-var mergedDirs = []string{"bin", "lib", "lib64", "sbin"}
 
 // omittedDirs have manuals, translations and rare character sets, which the image leaves out.
 var omittedDirs = []string{"usr/lib/aarch64-linux-gnu/gconv", "usr/lib/x86_64-linux-gnu/gconv",
@@ -129,11 +126,6 @@ func (r *release) buildUserland(arch string) (u *userland, err error) {
 		name, rest, _ := strings.Cut(p.control, "\n")
 		fmt.Fprintf(&status, "%s\nStatus: install ok installed\n%s\n\n", name, rest)
 	}
-	for _, dir := range mergedDirs {
-		if seen["usr/"+dir] {
-			t.link(dir, "usr/"+dir)
-		}
-	}
 	for _, link := range alternatives {
 		t.link("usr/bin/"+link[0], link[1])
 	}
@@ -173,7 +165,7 @@ func (t *tree) unpack(file string, seen map[string]bool) (files packageFiles, er
 		} else if err != nil {
 			return files, err
 		}
-		name := mergedPath(h.Name)
+		name := path.Clean(h.Name)
 		if seen[name] || isOmitted(name, h.Typeflag) {
 			continue
 		}
@@ -183,7 +175,7 @@ func (t *tree) unpack(file string, seen map[string]bool) (files packageFiles, er
 			return files, err
 		}
 		if h.Typeflag == tar.TypeLink {
-			h.Linkname = mergedPath(h.Linkname)
+			h.Linkname = path.Clean(h.Linkname)
 		}
 		const withoutSetID = 0o1777
 		t.add(tar.Header{Typeflag: h.Typeflag, Name: name, Linkname: h.Linkname, Mode: h.Mode & withoutSetID}, content)
@@ -192,14 +184,6 @@ func (t *tree) unpack(file string, seen map[string]bool) (files packageFiles, er
 			files.md5sums = fmt.Appendf(files.md5sums, "%x  %s\n", md5.Sum(content), name)
 		}
 	}
-}
-
-func mergedPath(name string) string {
-	name = path.Clean(name)
-	if top, _, _ := strings.Cut(name, "/"); slices.Contains(mergedDirs, top) {
-		return "usr/" + name
-	}
-	return name
 }
 
 // isOmitted reports whether a file is documentation. A package's license is the file copyright in its directory below
