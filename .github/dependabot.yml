@@ -10,6 +10,14 @@ updates:
     groups:
       modules:
         update-types: [minor, patch]
+  - package-ecosystem: pip
+    directory: /.ci/tools/python
+    schedule:
+      interval: weekly
+  - package-ecosystem: npm
+    directory: /.ci/tools/javascript
+    schedule:
+      interval: weekly
   - package-ecosystem: github-actions
     directory: /
     schedule:

@@ -23,7 +23,7 @@ import (
 var seeds = flag.Int("seeds", 0, "run all programs at the default flags with this many seeds, instead of a few briefly")
 
 const (
-	python = "/usr/bin/python3"
+	python = "python3"
 	// fullSeconds outlasts the default faults.
 	fullSeconds = 150
 )

@@ -172,7 +172,7 @@ func startZooKeeperClients(t *testing.T, addrs string) []*program {
 	classes, err := servertest.CompileJava("testdata/java", servers.ClassPath)
 	servertest.RequireDependency(t, err)
 	both := []*program{
-		run(t, exec.Command("/usr/bin/python3", "testdata/neighbour.py", addrs)), // Debian's Python, for which the kazoo package is installed
+		run(t, exec.Command("python3", "testdata/neighbour.py", addrs)),
 		run(t, exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
 			"-cp", classes+":"+servers.ClassPath, "Neighbour", addrs)),
 	}

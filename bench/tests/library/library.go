@@ -54,9 +54,6 @@ var programFiles = map[Kind][]string{
 // curatorJar has a manifest that names the other jars that Curator needs.
 const curatorJar = "/usr/share/java/curator-recipes.jar"
 
-// python is the interpreter that sees Debian's packages.
-const python = "/usr/bin/python3"
-
 // javaClassPath adds the parts of Netty that TLS needs, and that the manifest of Debian's ZooKeeper omits.
 const javaClassPath = servers.ClassPath + ":/usr/share/java/netty-resolver.jar:/usr/share/java/netty-codec.jar:" +
 	"/usr/share/java/netty-transport-native-unix-common.jar:" + curatorJar
@@ -64,8 +61,8 @@ const javaClassPath = servers.ClassPath + ":/usr/share/java/netty-resolver.jar:/
 // CheckInstalled returns an error that names the packages which a library lacks on this machine.
 func CheckInstalled(kind Kind) error {
 	if kind == Kazoo {
-		if err := exec.Command(python, "-c", "import kazoo, puresasl").Run(); err != nil {
-			return fmt.Errorf("the packages python3-kazoo and python3-pure-sasl of Debian are needed: %w", err)
+		if err := exec.Command("python3", "-c", "import kazoo, puresasl").Run(); err != nil {
+			return fmt.Errorf("python3 needs the packages kazoo and pure-sasl: %w", err)
 		}
 		return nil
 	}
@@ -133,7 +130,7 @@ func Install(kind Kind, dir string) error {
 
 // command returns the command that runs the Python script or the Java class, whichever the library needs.
 func command(kind Kind, o Options, script, class, znode string) *exec.Cmd {
-	cmd := exec.Command(python, filepath.Join(o.Dir, script))
+	cmd := exec.Command("python3", filepath.Join(o.Dir, script))
 	if kind != Kazoo {
 		cmd = exec.Command("java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", o.Dir+":"+javaClassPath, class)
 	}

@@ -195,11 +195,11 @@ func TestDigest_KazooAuthenticates(t *testing.T) {
 		t.Skip("starts Python")
 	}
 	t.Parallel()
-	if out, err := exec.Command("/usr/bin/python3", "-c", "import kazoo, puresasl").CombinedOutput(); err != nil {
-		servertest.RequireDependency(t, fmt.Errorf("Debian's packages python3-kazoo and python3-pure-sasl are needed: %w\n%s", err, out))
+	if out, err := exec.Command("python3", "-c", "import kazoo, puresasl").CombinedOutput(); err != nil {
+		servertest.RequireDependency(t, fmt.Errorf("python3 needs the packages kazoo and pure-sasl: %w\n%s", err, out))
 	}
 	s := start(t, servers.Troupe, "-Djava.security.auth.login.config="+write(t, "jaas.conf", jaas))
-	out, err := exec.Command("/usr/bin/python3", "testdata/login.py", s.Addr, "bob:bobsecret", "super:adminsecret", "bob:wrong").Output()
+	out, err := exec.Command("python3", "testdata/login.py", s.Addr, "bob:bobsecret", "super:adminsecret", "bob:wrong").Output()
 	if want := "bob owns bob\nsuper owns super\nbob failed\n"; err != nil || string(out) != want {
 		t.Errorf("%v\n%s\nnot\n%s", err, out, want)
 	}

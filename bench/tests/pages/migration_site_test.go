@@ -127,7 +127,7 @@ func (m *migration) onHost(commands string, args ...string) string {
 
 // startWriter starts only the lighter of the clients.
 func (m *migration) startWriter() {
-	m.clients = []*application{m.startApplication("kazoo", "/usr/bin/python3", "testdata/lock.py", strings.Join(m.machines, ":2181,")+":2181", "{}")}
+	m.clients = []*application{m.startApplication("kazoo", "python3", "testdata/lock.py", strings.Join(m.machines, ":2181,")+":2181", "{}")}
 	m.checkClients()
 }
 
@@ -147,7 +147,7 @@ func (m *migration) startClients() {
 	m.awaitSafe("zk1")
 	m.clients = []*application{
 		m.startApplication("Curator", slices.Concat(java, []string{"-cp", curator, "testdata/Latch.java", servers})...),
-		m.startApplication("kazoo", "/usr/bin/python3", "testdata/lock.py", servers, kazooOptions),
+		m.startApplication("kazoo", "python3", "testdata/lock.py", servers, kazooOptions),
 	}
 	if m.old.hasKafka {
 		properties := fmt.Sprintf("broker.id=1\nlog.dirs=%s\nlog.cleaner.enable=false\nlisteners=PLAINTEXT://%s:9092\nzookeeper.connect=%s\n",

@@ -91,7 +91,7 @@ func TestRecipes_DocumentedProgramsWork(t *testing.T) {
 			return source + ".bin"
 		}},
 		{"## Python", "python", "recipes.py", func(t *testing.T, source string) string {
-			servertest.RequireDependency(t, exec.Command("/usr/bin/python3", "-c", "import kazoo").Run())
+			servertest.RequireDependency(t, exec.Command("dpkg", "-s", "python3-kazoo").Run()) // the sandbox has Debian's path
 			return "python3 " + source
 		}},
 		{"## Java", "java", "Recipes.java", func(t *testing.T, source string) string {

@@ -18,8 +18,7 @@ import (
 	"troupe/bench/tests/servertest/inmemory"
 )
 
-// python is Debian's interpreter, which has the package python3-kazoo.
-const python = "/usr/bin/python3"
+const python = "python3"
 
 // contender starts a process that holds the lock until its input is closed. With the mode "try", it does not wait for the lock.
 type contender func(t *testing.T, server string, mode ...string) *process

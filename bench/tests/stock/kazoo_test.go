@@ -11,13 +11,12 @@ import (
 	"troupe/bench/tests/servertest"
 )
 
-// python is Debian's interpreter. Another Python in PATH would not find Debian's kazoo package.
-const python = "/usr/bin/python3"
+const python = "python3"
 
 // kazooMissing returns the missing dependency, if any, of kazoo's suite.
 func kazooMissing() error {
 	if out, err := exec.Command(python, "-c", "import kazoo").CombinedOutput(); err != nil {
-		return fmt.Errorf("Debian's package python3-kazoo is needed: %w: %s", err, out)
+		return fmt.Errorf("python3 needs the package kazoo: %w: %s", err, out)
 	}
 	return nil
 }

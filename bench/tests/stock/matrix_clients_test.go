@@ -45,27 +45,19 @@ type driverKind struct {
 	command  func(t *testing.T) *exec.Cmd
 }
 
-const currentKazooVersion = "2.11.0"
-
-// currentKazoo is the name of the driver for kazoo's latest release; "kazoo" is Debian's.
-const currentKazoo = "kazoo-" + currentKazooVersion
+// The drivers for kazoo's latest release, and for the one that Debian 12 has.
+const (
+	currentKazoo = "kazoo-2.11.0"
+	oldKazoo     = "kazoo-2.8.0"
+)
 
 var driverKinds = []driverKind{
 	{"java", true, mTLSAndSASL, javaDriver("plain")},
 	{"TreeCache", true, mTLSAndSASL, javaDriver("TreeCache")},
 	{"CuratorCache", false, mTLSAndSASL, javaDriver("CuratorCache")},
-	{"kazoo", false, mTLSAndSASL, func(t *testing.T) *exec.Cmd {
-		servertest.RequireDependency(t, kazooMissing())
-		return pythonCommand(t, "matrix/driver.py", "kazoo")
-	}},
-	{currentKazoo, true, mTLSAndSASL, func(t *testing.T) *exec.Cmd {
-		packages, err := servertest.PythonPackage("kazoo", currentKazooVersion)
-		servertest.RequireDependency(t, err)
-		cmd := pythonCommand(t, "matrix/driver.py", "kazoo") // Debian's Python has the package for SASL
-		cmd.Env = append(cmd.Env, "PYTHONPATH="+packages)
-		return cmd
-	}},
-	{"aiozk", true, plaintext, pipDriver("python3", "aiozk", "aiozk", "0.32.0")},
+	{oldKazoo, false, mTLSAndSASL, pipDriver(python, "kazoo", oldKazoo, "six-1.17.0")},
+	{currentKazoo, true, mTLSAndSASL, pipDriver(python, "kazoo", currentKazoo)},
+	{"aiozk", true, plaintext, pipDriver(python, "aiozk", "aiozk-0.32.0")},
 	{"rust", false, mTLSAndSASL, rustDriver},
 	{"node", false, plaintext, func(t *testing.T) *exec.Cmd {
 		modules, err := nodeModules(t.Context())
@@ -101,17 +93,23 @@ func javaDriverOn(version, kind string) func(*testing.T) *exec.Cmd {
 }
 
 // clickHouseDriver runs the last engine that takes its functions from Keeper, which are the driver's cache. That engine
-// has no build for Python 3.15, so it runs on Debian's.
+// has no build for Python 3.15, so it runs on Debian 12's.
 func clickHouseDriver(kind string) func(*testing.T) *exec.Cmd {
-	return pipDriver(python, kind, "chdb-core", "26.11.1")
+	return pipDriver("python3.11", kind, "chdb-core-26.11.1")
 }
 
-func pipDriver(interpreter, kind, pkg, version string) func(*testing.T) *exec.Cmd {
+// pipDriver runs the Python driver with these releases, each given as NAME-VERSION.
+func pipDriver(interpreter, kind string, releases ...string) func(*testing.T) *exec.Cmd {
 	return func(t *testing.T) *exec.Cmd {
-		packages, err := servertest.PythonPackage(pkg, version)
-		servertest.RequireDependency(t, err)
+		var dirs []string
+		for _, release := range releases {
+			name, version, _ := strings.CutLast(release, "-")
+			dir, err := servertest.PythonPackage(name, version)
+			servertest.RequireDependency(t, err)
+			dirs = append(dirs, dir)
+		}
 		cmd := exec.Command(interpreter, testdata(t, "matrix/driver.py"), kind)
-		cmd.Env = append(os.Environ(), "PYTHONPATH="+packages, "PYTHONDONTWRITEBYTECODE=1")
+		cmd.Env = append(os.Environ(), "PYTHONPATH="+strings.Join(dirs, ":"), "PYTHONDONTWRITEBYTECODE=1")
 		return cmd
 	}
 }

@@ -155,7 +155,7 @@ func (m *matrix) memoryNearlyFull(t *testing.T) {
 	}
 	watches := 0
 	for _, d := range m.drivers {
-		if slices.Contains([]string{"TreeCache", "kazoo", currentKazoo}, d.name) { // they watch the data and the children of each znode
+		if slices.Contains([]string{"TreeCache", oldKazoo, currentKazoo}, d.name) { // they watch the data and the children of each znode
 			watches += 2 * providers
 		}
 	}

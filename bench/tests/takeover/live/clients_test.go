@@ -166,7 +166,7 @@ func (w *workload) kazoo() *exec.Cmd {
 	if w.ClientTLS {
 		args = append(args, w.file("trust.pem"), w.file("app.pem"))
 	}
-	return exec.Command("/usr/bin/python3", args...)
+	return exec.Command("python3", args...)
 }
 
 func (w *workload) java() *exec.Cmd {
