@@ -40,8 +40,8 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 	return s, l, r, err
 }
 
-// freeDiskSpace frees space on a full disk by deleting quarantined data and inactive snapshots and logs, because even
-// opening the active ones needs to write files.
+// freeDiskSpace frees space on a full disk by deleting kept checkpoints, quarantined data and inactive snapshots and logs,
+// because even opening the active ones needs to write files.
 func (dd dataDirs) freeDiskSpace(p generation, o Options) error {
 	if err := dd.checkNamed(p); err != nil {
 		return err // at a first start there is nothing to remove
@@ -50,6 +50,7 @@ func (dd dataDirs) freeDiskSpace(p generation, o Options) error {
 	if err != nil {
 		return err
 	}
+	removeAllKept(dd.directories(p).Snapshot, o)
 	return errors.Join(dd.pruneQuarantine(func(string) bool { return true }), dd.removeUnused(p), lock.Close())
 }
 
@@ -120,10 +121,10 @@ func OpenKeptCheckpoint(snapshotDir string, z wire.Zxid, o Options) (*snapshot.K
 	return snapshot.OpenKept(snapshotDir, z, o.storage())
 }
 
-// SnapshotBytes returns the size of the snapshot's files, without opening it.
+// SnapshotBytes returns the size of the snapshot's files, without its kept checkpoints. It opens nothing.
 func SnapshotBytes(dataDir, dataLogDir string) int64 {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
-	return treeBytes(h.directories(h.likelyGeneration()).Snapshot)
+	return diskBytesExcept(h.directories(h.likelyGeneration()).Snapshot, snapshot.IsKeptDir)
 }
 
 // removeUnused removes the snapshot and log directories of all generations except p, which this process has locked. It

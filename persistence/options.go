@@ -1,11 +1,13 @@
 package persistence
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
 	"troupe/persistence/durable"
+	"troupe/persistence/internal/held"
 	"troupe/persistence/internal/ldb"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
@@ -41,15 +43,30 @@ type Options struct {
 	// new segment.
 	writeBuffer  int
 	SegmentBytes int64
+	// freeBytes and budgetBytes let tests override FreeBytes and the constant budgetBytes.
+	freeBytes   func(dir string) (int64, error)
+	budgetBytes int64
+
+	deleted *held.Deleted // set by OpenStore
 }
+
+func (o Options) free(dir string) (int64, error) {
+	if o.freeBytes != nil {
+		return o.freeBytes(dir)
+	}
+	return FreeBytes(dir)
+}
+
+func (o Options) budget() int64 { return cmp.Or(o.budgetBytes, budgetBytes) }
 
 // hasOSStorage reports whether the databases are in the operating system's file system.
 func (o Options) hasOSStorage() bool { return o.Open == nil || o.WrapsOSFiles }
 
 func (o Options) storage() ldb.Options {
 	options := ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.SegmentBytes}
+	options.Deleted = o.deleted
 	if o.hasOSStorage() {
-		options.FreeBytes = FreeBytes
+		options.FreeBytes = o.free
 	}
 	return options
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -209,7 +208,7 @@ func TrimQuarantine(dataDir, dataLogDir, clusterID string, now time.Time) (remov
 		since, unnamed := time.Parse(suffixTime, suffix[:min(len(suffix), len(suffixTime))])
 		free, unknown := FreeBytes(dir)
 		expired := unnamed == nil && now.Sub(since) > QuarantineRetention
-		needsSpace := func() bool { return unknown == nil && free < treeBytes(dir)+quarantineHeadroom }
+		needsSpace := func() bool { return unknown == nil && free < DiskBytes(dir)+quarantineHeadroom }
 		due := expired || needsSpace()
 		if due {
 			removed = append(removed, dir)
@@ -241,22 +240,9 @@ func QuarantinedBytes(dir string) (bytes int64) {
 	entries, _ := os.ReadDir(dir) // ignore the error: data that cannot be listed cannot be freed either
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), metadata.DirName+quarantinePrefix) {
-			bytes += treeBytes(filepath.Join(dir, e.Name()))
+			bytes += DiskBytes(filepath.Join(dir, e.Name()))
 		}
 	}
-	return bytes
-}
-
-// treeBytes returns the size of the files below dir that can be listed.
-func treeBytes(dir string) (bytes int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // cannot fail: the callback returns no error
-		if err == nil {
-			if info, err := e.Info(); err == nil {
-				bytes += info.Size()
-			}
-		}
-		return nil
-	})
 	return bytes
 }
 

@@ -68,6 +68,9 @@ func (dd dataDirs) nextGeneration() (p generation, err error) {
 // PutChunk accepts the next chunk of an Export. The last chunk makes the snapshot durable, and closes its database.
 func (in *IncomingSnapshot) PutChunk(chunk []byte) error {
 	complete, err := in.chunks.PutChunk(chunk)
+	if errors.Is(err, ErrDiskFull) { // make room for the next attempt
+		removeAllKept(in.dirs.directories(in.dirs.likelyGeneration()).Snapshot, in.o)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot receive a snapshot: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/held"
 	"troupe/persistence/metadata"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
@@ -36,19 +37,23 @@ type Store struct {
 	imported  []byte               // the content of importedFile; nil if there is none
 	rewrites  sync.WaitGroup
 	conditionTracker
+	keptCheckpoints
 }
 
 // openPair is one generation's open snapshot and log.
 type openPair struct {
 	snapshot    *snapshot.Snapshot
 	log         *wal.Log
-	initialZxid wire.Zxid // zxid of the snapshot when a Rewrite created it; otherwise 0
+	initialZxid wire.Zxid     // zxid of the snapshot when a Rewrite created it; otherwise 0
+	trimWanted  atomic.Uint64 // the argument of the last TrimToKept
 }
 
 // OpenStore is like Open, but returns the snapshot and the log as a Store.
 func OpenStore(dataDir, dataLogDir string, o Options) (*Store, wal.Recovery, error) {
+	o.deleted = new(held.Deleted)
 	state, log, found, err := Open(dataDir, dataLogDir, o)
 	if err != nil {
+		o.deleted.Close()
 		return nil, found, err
 	}
 	s := StoreOf(state, log)
@@ -175,6 +180,7 @@ func (s *Store) Commit(c *snapshot.Checkpoint) error {
 		if p.initialZxid != 0 && c.Zxid <= p.initialZxid {
 			return p, nil
 		}
+		s.keepCheckpoint(p, c.Zxid)
 		return p, p.snapshot.Commit(c)
 	})
 }
@@ -190,6 +196,7 @@ func (s *Store) untilRepaired(write func() (*openPair, error)) error {
 		if s.active.Load() != used {
 			continue
 		}
+		s.giveUpKeptIfFull(used, err)
 		lost := errors.Is(err, errLost)
 		if !lost {
 			s.CheckPresence()
@@ -251,5 +258,6 @@ func (s *Store) Close() error {
 	if s.sideFiles != nil {
 		s.sideFiles.Close()
 	}
+	defer s.o.deleted.Close()
 	return errors.Join(s.Log().Close(), s.Snapshot().Close(), s.closeRoots())
 }

@@ -63,6 +63,9 @@ func (s *Store) Watch(rewrites bool) (bool, error) {
 	s.sideFiles = metadata.NewMemoryCopy(s.home.meta())
 	s.ExpectRewrite(rewrites)
 	s.watched.Store(true)
+	s.keeping.Lock()
+	defer s.keeping.Unlock()
+	s.replayStarts(s.active.Load()) // removes what the log no longer continues
 	return true, nil
 }
 

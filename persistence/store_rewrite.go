@@ -65,6 +65,10 @@ func (r *Rewrite) create(treeBytes int64) error {
 		return err
 	}
 	free, err := FreeBytes(h.data)
+	if err == nil && free < treeBytes+rewriteHeadroom {
+		s.giveUpKept(s.active.Load())
+		free, err = FreeBytes(h.data)
+	}
 	if err != nil {
 		return err
 	}
@@ -152,7 +156,7 @@ func (r *Rewrite) Switch() error {
 	r.replaced = old
 	s.journal = fileIdentity{}
 	s.update(func(c *Condition) {
-		s.active.Store(&openPair{r.Snapshot, r.log, at})
+		s.active.Store(&openPair{snapshot: r.Snapshot, log: r.log, initialZxid: at})
 		*c = Condition{rewriteExpected: c.rewriteExpected}
 	})
 	if s.o.OnOpen != nil {

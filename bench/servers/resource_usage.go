@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"troupe/actors/sys/proc"
+	"troupe/persistence"
 )
 
 // ResourceUsage is the resources that a server uses.
@@ -40,8 +40,8 @@ func (s *Server) ResourceUsage(ctx context.Context) (u ResourceUsage, err error)
 	if err != nil {
 		return u, err
 	}
-	u.DiskBytes, err = size(filepath.Join(s.Dir, "data"))
-	return u, err
+	u.DiskBytes = persistence.DiskBytes(filepath.Join(s.Dir, "data"))
+	return u, nil
 }
 
 func (s *Server) taskCount(ctx context.Context) (int64, error) {
@@ -58,24 +58,6 @@ func (s *Server) taskCount(ctx context.Context) (int64, error) {
 		return 0, fmt.Errorf("mntr of %s has no zk_goroutines", s.Addr)
 	}
 	return strconv.ParseInt(m[1], 10, 64)
-}
-
-// size is the bytes of all files below a directory. Files may be created and removed meanwhile.
-func size(dir string) (bytes int64, err error) {
-	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		var info fs.FileInfo
-		if err == nil && d.Type().IsRegular() {
-			info, err = d.Info()
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if info != nil {
-			bytes += info.Size()
-		}
-		return err
-	})
-	return bytes, err
 }
 
 // RSS is the resident memory of the process in bytes. Linux only.

@@ -1,10 +1,8 @@
 package monitor
 
 import (
-	"io/fs"
 	"math"
 	"os"
-	"path/filepath"
 	"time"
 
 	"troupe/actors/config"
@@ -22,10 +20,10 @@ type diskUsage struct {
 }
 
 func readDiskUsage(cfg *config.Config) diskUsage {
-	u := diskUsage{dataBytes: size(cfg.StateDir())}
+	u := diskUsage{dataBytes: persistence.DiskBytes(cfg.StateDir())}
 	u.logBytes = u.dataBytes
 	if cfg.LogDir() != cfg.StateDir() {
-		u.logBytes = size(cfg.LogDir())
+		u.logBytes = persistence.DiskBytes(cfg.LogDir())
 	}
 	dataFree, dataErr := persistence.FreeBytes(cfg.StateDir())
 	logFree, logErr := persistence.FreeBytes(cfg.LogDir())
@@ -34,19 +32,4 @@ func readDiskUsage(cfg *config.Config) diskUsage {
 	}
 	u.workingDir, _ = os.Getwd()
 	return u
-}
-
-// size returns the size of all files below dir. It leaves out files that can't be read, or are deleted
-// meanwhile.
-func size(dir string) (sum int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || !e.Type().IsRegular() {
-			return nil
-		}
-		if info, err := e.Info(); err == nil {
-			sum += info.Size()
-		}
-		return nil
-	})
-	return sum
 }

@@ -42,6 +42,7 @@ func chownLikeParent(dir string) error {
 	if top, err := parent.Lstat(filepath.Base(dir)); err != nil || !top.IsDir() || owner.Uid == 0 {
 		return err
 	}
+	links := make(map[uint64]uint64) // how many names of each inode are inside dir
 	return fs.WalkDir(parent.FS(), filepath.Base(dir), func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -50,7 +51,10 @@ func chownLikeParent(dir string) error {
 		if err != nil {
 			return err
 		}
-		if file := info.Sys().(*syscall.Stat_t); file.Uid != 0 || !info.IsDir() && file.Nlink > 1 {
+		file := info.Sys().(*syscall.Stat_t)
+		links[file.Ino]++
+		mayBeElsewhere := !info.IsDir() && links[file.Ino] < uint64(file.Nlink)
+		if file.Uid != 0 || mayBeElsewhere {
 			return nil
 		}
 		return parent.Lchown(path, int(owner.Uid), int(owner.Gid))

@@ -19,7 +19,8 @@ type retention struct {
 	// has delayed the last one.
 	sincePreviousCheckpoint int64
 	// pinned limits the records for a learner that is sent a snapshot. If the data are larger, their size is the limit:
-	// a learner can catch up only if less than that is written while it receives them.
+	// a learner can catch up only if less than that is written while it receives them. The same limit applies to the
+	// records since the oldest kept checkpoint.
 	pinned int64
 }
 
@@ -48,11 +49,12 @@ func (l *RetainingLog) Trim(below wire.Zxid) error {
 	state := l.Snapshot()
 	below = max(below, min(state.DurableZxid()+1, log.TrimLimit(l.keep.sincePreviousCheckpoint)))
 	below = min(below, log.TrimLimit(l.keep.always))
-	log.AdvancePins(log.TrimLimit(max(l.keep.pinned, state.LiveBytes())))
+	maxPinned := max(l.keep.pinned, state.LiveBytes())
+	log.AdvancePins(log.TrimLimit(maxPinned))
 	if below == 0 {
 		return nil
 	}
-	return l.Store.Trim(below)
+	return l.TrimToKept(below, maxPinned)
 }
 
 // ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that

@@ -51,6 +51,10 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 		return nil, err
 	}
 	r := &Data{Store: store, IncompleteCopyZxid: found.OriginalLastZxid}
+	store.OnReplayLimited = func(cause error) {
+		log.Warn().Str("code", "undo_history_limited").Err(cause).
+			Msg("the server keeps no checkpoint for the oldest part of its transaction log, so those changes can be undone only from a backup")
+	}
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return nil, errors.Join(err, r.Close())

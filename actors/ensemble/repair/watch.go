@@ -80,6 +80,7 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 	go r.scrub(ctx, replica.Store)
 	go w.probe(ctx)
 	go w.expireQuarantine(ctx)
+	go w.reclaimSpace(ctx)
 	for {
 		changed := w.Store.Changed()
 		c := w.Store.Condition()
@@ -130,6 +131,13 @@ func (w *diskWatcher) expireQuarantine(ctx context.Context) {
 			w.trimQuarantine(log.ClusterID())
 			delay = quarantineInterval
 		}
+	}
+}
+
+// reclaimSpace notices when another program fills the disk. Like expireQuarantine, it is no part of probe.
+func (w *diskWatcher) reclaimSpace(ctx context.Context) {
+	for ctxtime.Sleep(ctx, coalesce.Next(watchInterval)) == nil {
+		w.Store.ReclaimSpace()
 	}
 }
 

@@ -146,7 +146,11 @@ func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) e
 	return datadir.ForEachDir(cfg, func(key, dir string) error {
 		free, err := persistence.FreeBytes(dir)
 		need := written[dir] + startBytes
-		canStart := free+persistence.QuarantinedBytes(dir) >= need
+		expendable := persistence.QuarantinedBytes(dir)
+		if dir == cfg.DataDir {
+			expendable += persistence.KeptCheckpointBytes(cfg.DataDir, cfg.DataLogDir)
+		}
+		canStart := free+expendable >= need
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
