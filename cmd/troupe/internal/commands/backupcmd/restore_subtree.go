@@ -37,7 +37,7 @@ type subtreeRestore struct {
 
 // subtreeOnlyFlags are the flags of restore that need --path.
 var subtreeOnlyFlags = []string{"apply", "as", "overwrite", "unchanged-since", "diverged-at", "plan-id", "save-plan", "unverified", "verbose", "server",
-	"context"}
+	"context", "prune", "diff"}
 
 func (r *subtreeRestore) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.path, "path", "", "restore only this subtree, into a running ensemble")
@@ -193,7 +193,7 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 		return r.finish(cmd, plan, origin)
 	}
 	if x.History.Fork != nil && r.saveTo == "" { // the common zxid limits each new plan, so none is recorded
-		r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
+		r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "diff", "apply"))
 		return nil
 	}
 	origin.ClusterID = r.plan.ClusterID
@@ -213,13 +213,13 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, n
 	if isFromLog || r.saveTo != "" {
 		plan.Nodes = nodes
 	}
-	except := []string{"config", "zxid", "time", "timeline", "unchanged-since", "plan-id", "save-plan", "dry-run", "verbose", "apply"}
+	except := []string{"config", "zxid", "time", "timeline", "unchanged-since", "plan-id", "save-plan", "dry-run", "verbose", "diff", "apply"}
 	if r.saveTo != "" {
 		if err := sharedflags.WritePlan(r.saveTo, plan); err != nil {
 			return fmt.Errorf("cannot save the plan: %w", err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "The plan is saved in %s, with the data and ACLs of the znodes.\n", r.saveTo)
-		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "unverified", "diverged-at")...)
+		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "prune", "unverified", "diverged-at")...)
 		r.printApplyCommand(cmd, flags+" --plan "+shellword.Quote(r.saveTo))
 		return nil
 	}
@@ -232,7 +232,7 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, n
 }
 
 func (r *subtreeRestore) printApplyCommand(cmd *cobra.Command, flags string) {
-	fmt.Fprintln(cmd.OutOrStdout(), "Nothing was changed. The restore is not atomic: clients see the subtree grow. To apply this plan:")
+	fmt.Fprintln(cmd.OutOrStdout(), "Nothing was changed. To apply this plan:")
 	r.plan.Result.ApplyCommand = fmt.Sprintf("troupe restore%s%s --apply", output.ConfigArgument(r.target.File.Path), flags)
 	fmt.Fprintln(cmd.OutOrStdout(), " ", r.plan.Result.ApplyCommand)
 }

@@ -68,7 +68,7 @@ func (r *subtreeRestore) parseDivergedAt(cmd *cobra.Command, dataDir string) (wi
 	if err != nil {
 		return 0, output.Usagef("--diverged-at: %w", err)
 	}
-	return zxid, output.RefuseFlags(cmd, "cannot be combined with --diverged-at", "as", "unchanged-since", "plan-id", "unverified")
+	return zxid, output.RefuseFlags(cmd, "cannot be combined with --diverged-at", "as", "prune", "unchanged-since", "plan-id", "unverified")
 }
 
 // printUnproven lists what a server's log no longer has. It returns how many of those znodes the plan leaves out.

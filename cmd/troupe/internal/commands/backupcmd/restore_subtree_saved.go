@@ -16,7 +16,7 @@ import (
 // runSaved prints, and with --apply carries out, the plan in the file of --plan.
 func (r *subtreeRestore) runSaved(cmd *cobra.Command) error {
 	err := output.RefuseFlags(cmd, "cannot be combined with --plan, whose file says what to restore", "from", "path", "as", "zxid", "time", "timeline",
-		"overwrite", "unverified", "unchanged-since", "diverged-at", "plan-id", "save-plan", "replace")
+		"overwrite", "prune", "unverified", "unchanged-since", "diverged-at", "plan-id", "save-plan", "replace")
 	if err != nil {
 		return err
 	}
@@ -42,6 +42,7 @@ func (r *subtreeRestore) runSaved(cmd *cobra.Command) error {
 		return err
 	}
 	r.plan.Overwrite = saved.Overwrite
+	r.plan.Prune = saved.Prune
 	return r.restoreSaved(cmd, conn, saved)
 }
 
@@ -56,7 +57,7 @@ func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, conn *subtree.Conn, sa
 	if r.apply || isSettled(plan) {
 		return r.finish(cmd, plan, saved.Origin)
 	}
-	r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
+	r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "diff", "apply"))
 	return nil
 }
 

@@ -2,6 +2,7 @@ package sharedflags
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -30,9 +31,13 @@ type PlanResult struct {
 	Unchanged    int           `json:"unchanged"`
 	ApplyFlags   string        `json:"apply_flags,omitempty"` // they limit a later command to this plan
 	ApplyCommand string        `json:"apply_command,omitempty"`
+	Drift        bool          `json:"drift"` // the znodes differed from the source
+	Atomic       bool          `json:"atomic"`
 	Applied      bool          `json:"applied"`
 	Created      int           `json:"created"`
 	Overwritten  int           `json:"overwritten"`
+	Deleted      int           `json:"deleted"`
+	Conflicts    []string      `json:"conflicts,omitempty"` // those that arose after planning
 
 	plan *subtree.Plan
 }
@@ -52,6 +57,8 @@ var planIDPattern = regexp.MustCompile(`^[0-9a-f]{16}$`)
 func (f *Plan) Bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.As, "as", "", "write the subtree under this path instead of its own")
 	cmd.Flags().BoolVar(&f.Overwrite, "overwrite", false, "also reset the data and ACLs of existing znodes that differ")
+	cmd.Flags().BoolVar(&f.Prune, "prune", false, "also delete the znodes that the source lacks, except ephemerals and their parents")
+	cmd.Flags().BoolVar(&f.Diff, "diff", false, "show the values that differ, as a unified diff")
 	cmd.Flags().StringVar(&f.since, "unchanged-since", "", "leave znodes alone that were modified after this zxid; use the zxid that an earlier plan printed")
 	cmd.Flags().StringVar(&f.Id, "plan-id", "", "with --unchanged-since: write only what the earlier plan with this id has shown")
 	cmd.Flags().BoolVar(&f.Verbose, "verbose", false, "list every znode of the plan")
@@ -90,9 +97,10 @@ func (f *Plan) LoadRecord(clusterID string) {
 // NewPlan compares the nodes with the server's znodes. If the plan that --plan-id names has no record on this machine, its
 // id must prove that the new plan is the same.
 func (f *Plan) NewPlan(ctx context.Context, conn *subtree.Conn, nodes subtree.Nodes) (*subtree.Plan, error) {
+	f.AllOrNothing = f.AllOrNothing || f.Prune // a part of the plan would leave neither the old subtree nor the source's
 	plan, err := subtree.NewPlan(ctx, conn, nodes, f.Options)
 	if err == nil {
-		f.Result = PlanResult{Zxid: adminapi.Zxid(plan.Zxid), Unchanged: plan.UnchangedCount, plan: plan}
+		f.Result = PlanResult{Zxid: adminapi.Zxid(plan.Zxid), Unchanged: plan.UnchangedCount, Drift: plan.HasDrift(), Atomic: plan.IsAtomic(), plan: plan}
 	}
 	if err != nil || f.Id == "" || f.Approved != nil {
 		return plan, err
@@ -123,7 +131,9 @@ func (f *Plan) Record(plan *subtree.SavedPlan, errs io.Writer) (flags string) {
 func (f *Plan) Apply(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	const maxListed = 20
 	done, err := plan.Apply(ctx)
-	f.Result.Applied = true
+	f.Result.Applied = !done.IsRefused
+	f.Result.Conflicts = done.Conflicts
+	f.Result.Deleted = done.Deleted
 	f.Result.Created = done.Created
 	f.Result.Overwritten = done.Overwritten
 	for i, path := range done.Conflicts {
@@ -135,8 +145,23 @@ func (f *Plan) Apply(ctx context.Context, plan *subtree.Plan, out io.Writer) err
 		fmt.Fprintf(out, "  %-9s  ... and %d more\n", subtree.Conflict, more)
 	}
 	conflicts := plan.Count(subtree.Conflict) + len(done.Conflicts)
-	fmt.Fprintf(out, "Applied: %d created, %d overwritten, %d conflicts.\n", done.Created, done.Overwritten, conflicts)
 	switch {
+	case errors.Is(err, subtree.ErrOutcomeUnknown):
+		return err
+	case done.IsRefused && err != nil:
+		return fmt.Errorf("%w\nNothing was written", err)
+	case done.IsRefused:
+		return output.Errorf(output.PreconditionFailed, "nothing was written, because of %s. Print a new plan to see what differs now",
+			output.Pluralize(conflicts, "conflict", "conflicts"))
+	}
+	deleted := ""
+	if plan.MayDelete() {
+		deleted = fmt.Sprintf(" %d deleted,", done.Deleted)
+	}
+	fmt.Fprintf(out, "Applied: %d created, %d overwritten,%s %d conflicts.\n", done.Created, done.Overwritten, deleted, conflicts)
+	switch {
+	case err != nil && plan.IsAtomic():
+		return fmt.Errorf("%w\nThe plan was applied either completely or not at all. Run the same command again", err)
 	case err != nil:
 		return fmt.Errorf("%w\nThe subtree is incomplete. Run the same command again to finish it", err)
 	case conflicts > 0:

@@ -22,6 +22,9 @@ const (
 type Result struct {
 	Created     int `json:"created"`
 	Overwritten int `json:"overwritten"`
+	Deleted     int `json:"deleted"`
+	// IsRefused means that the plan was refused as a whole, so that nothing was written.
+	IsRefused bool `json:"refused"`
 	// Conflicts are the paths that were skipped because a client has changed them, or deleted their parent, since
 	// planning.
 	Conflicts []string `json:"conflicts"`
@@ -32,13 +35,18 @@ type applier struct {
 	operator         wire.ID
 	result           Result
 	hasWritten       bool
+	stopsAtConflict  bool            // the request that is being sent is the whole plan, and Options.AllOrNothing is set
 	deletedParents   map[string]bool // paths below which nothing can be created, because a client has deleted them
 	conflicts        map[string]bool
 	withTemporaryACL table[planStep, *planStep] // znodes created with a temporary ACL that lets the operator create their children
 }
 
-// Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
+// Apply carries out the plan, once. It continues after a lost connection, and stops at any other error. For conflicts, see
+// Options.AllOrNothing.
 func (p *Plan) Apply(ctx context.Context) (Result, error) {
+	if p.IsBlocked() {
+		return Result{IsRefused: true}, nil
+	}
 	if onWrite := p.conn.opts.OnWrite; onWrite != nil && !p.Empty() {
 		onWrite()
 	}
@@ -56,7 +64,12 @@ func (a *applier) run(ctx context.Context) (err error) {
 		}
 	}
 	defer a.opts.Progress.Stop()
-	if err := a.write(ctx, "Writing", &a.writes); err != nil {
+	if a.fitsOneRequest {
+		err = a.writeAtOnce(ctx)
+	} else if err = a.write(ctx, "Writing", &a.writes); err == nil { // first, so that clients never lack both an old znode and its successor
+		err = a.write(ctx, "Deleting", &a.deletions)
+	}
+	if err != nil || a.result.IsRefused {
 		return err
 	}
 	acls, err := a.aclSteps(ctx)
@@ -71,9 +84,11 @@ func (a *applier) run(ctx context.Context) (err error) {
 func (a *applier) aclSteps(ctx context.Context) (*table[planStep, *planStep], error) {
 	acls, written := &table[planStep, *planStep]{spool: a.spool}, &a.withTemporaryACL
 	for s := range a.finalACLChanges.all {
-		if !s.followsSetData {
+		switch {
+		case a.setsACLsInline():
+		case !s.followsSetData:
 			acls.add(s)
-		} else if !a.conflicts[s.Path] {
+		case !a.conflicts[s.Path]:
 			written.add(s)
 		}
 	}
@@ -86,7 +101,7 @@ func (a *applier) aclSteps(ctx context.Context) (*table[planStep, *planStep], er
 			live := &states[i]
 			untouched := isStaging(live.acl, s.ACL)
 			if s.kind == setACL {
-				untouched = live.stat.Czxid == s.plannedStat.Czxid && live.stat.Aversion == s.plannedStat.Aversion && bytes.Equal(live.data, s.Data)
+				untouched = live.stat.Czxid == s.plannedStat.Czxid && live.stat.Aversion == s.plannedStat.Aversion && live.hasWantedData
 			}
 			if untouched {
 				s.plannedStat = live.stat
@@ -99,12 +114,22 @@ func (a *applier) aclSteps(ctx context.Context) (*table[planStep, *planStep], er
 	return acls, nil
 }
 
-func (a *applier) readStates(ctx context.Context, steps []*planStep) ([]state, error) {
-	paths := make([]string, len(steps))
-	for i, s := range steps {
-		paths[i] = s.Path
+// readStates reads the znodes of steps. It compares their data instead of keeping them, because a request can have many steps.
+func (a *applier) readStates(ctx context.Context, steps []*planStep) (all []state, err error) {
+	for steps := range slices.Chunk(steps, readBatch) {
+		paths := make([]string, len(steps))
+		for i, s := range steps {
+			paths[i] = s.Path
+		}
+		states, err := a.conn.readZnodes(ctx, paths)
+		if err != nil {
+			return nil, err
+		}
+		for i, live := range states {
+			all = append(all, state{code: live.code, acl: slices.Clone(live.acl), stat: live.stat, hasWantedData: bytes.Equal(live.data, steps[i].Data)})
+		}
 	}
-	return a.conn.readZnodes(ctx, paths)
+	return all, nil
 }
 
 func (a *applier) write(ctx context.Context, stage string, steps *table[planStep, *planStep]) error {
@@ -147,8 +172,11 @@ func (a *applier) batchLength(steps []*planStep) int {
 	if steps[0].writesACL() && !a.PreservesVersions {
 		return 1 // ZooKeeper has no setACL in a multi
 	}
-	n, size := 1, steps[0].size()
-	for n < len(steps) && n < maxBatchSteps && !steps[0].oversized && !steps[n].oversized && size+steps[n].size() <= maxBatchBytes {
+	n, size, limit := 1, steps[0].size(), maxBatchBytes
+	if a.maxRequest > 0 {
+		limit = min(limit, a.maxRequest/2) // a step's size is only an estimate
+	}
+	for n < len(steps) && n < maxBatchSteps && !steps[0].oversized && !steps[n].oversized && size+steps[n].size() <= limit {
 		n, size = n+1, size+steps[n].size()
 	}
 	// The server deletes an empty container znode whose sequence counter is above 0, so a container must be created in
@@ -176,7 +204,13 @@ func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 	}
 	for attempts := 0; ; {
 		batch = a.withoutOrphans(batch)
-		if len(batch) == 0 {
+		switch isStopped := a.stopsAtConflict && len(a.conflicts) > 0; {
+		case isStopped && replyLost:
+			return ErrOutcomeUnknown
+		case isStopped:
+			a.result.IsRefused = true
+			return nil
+		case !slices.ContainsFunc(batch, func(s *planStep) bool { return s.kind != checkUnchanged }):
 			return nil
 		}
 		if a.opts.Action != 0 && !a.hasWritten {
@@ -201,6 +235,8 @@ func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 			failed, replyLost = nil, true
 		case failed != nil && errors.Is(err, wire.NoAuth) && a.wasChanged(ctx, failed):
 		case failed == nil || !isConflict(err):
+			_, isAnswered := errors.AsType[wire.ErrorCode](err)
+			a.result.IsRefused = isAnswered && a.fitsOneRequest && !a.hasWritten && !replyLost
 			return explainBatchError(err, failed, batch)
 		case failed.kind == createNode && !errors.Is(err, wire.NodeExists):
 			a.deletedParents[parentOf(failed.Path)] = true
@@ -223,7 +259,8 @@ func (a *applier) wasChanged(ctx context.Context, s *planStep) bool {
 }
 
 func isConflict(err error) bool {
-	return errors.Is(err, wire.NodeExists) || errors.Is(err, wire.NoNode) || errors.Is(err, wire.BadVersion) || errors.Is(err, wire.NoChildrenForEphemerals)
+	code, _ := errors.AsType[wire.ErrorCode](err)
+	return slices.Contains([]wire.ErrorCode{wire.NodeExists, wire.NoNode, wire.BadVersion, wire.NoChildrenForEphemerals, wire.NotEmpty}, code)
 }
 
 // explainBatchError adds the path and the usual remedy to the error of a batch.
@@ -251,12 +288,9 @@ func withHint(err error, failed *planStep) error {
 	return fmt.Errorf("%w%s", err, hint)
 }
 
-// send sends a batch as one request, and then any data that are too large for a multi. If the server's reply identifies
-// the step that it has refused, send returns that step.
-func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep, err error) {
-	var ops []wire.Request
-	var of []*planStep
-	after := make(map[*planStep]*wire.SetData)
+// multi returns the operations of a batch, the step of each, and the writes that have to follow.
+func (a *applier) multi(batch []*planStep) (ops []wire.Request, of []*planStep, after map[*planStep]*wire.SetData) {
+	after = make(map[*planStep]*wire.SetData)
 	for _, s := range batch {
 		own, data := a.requests(s)
 		for _, op := range own {
@@ -266,6 +300,18 @@ func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep
 			after[s] = data
 		}
 	}
+	for _, s := range batch {
+		if s.staged() && a.setsACLsInline() {
+			ops, of = append(ops, &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: -1, InMulti: true}), append(of, s)
+		}
+	}
+	return ops, of, after
+}
+
+// send sends a batch as one request, and then any data that are too large for a multi. If the server's reply identifies
+// the step that it has refused, send returns that step.
+func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep, err error) {
+	ops, of, after := a.multi(batch)
 	switch {
 	case len(ops) == 0:
 	case ops[0].Op() == wire.OpSetACL:
@@ -311,12 +357,13 @@ func (a *applier) recheck(ctx context.Context, batch []*planStep, failed *planSt
 		switch live := &states[i]; {
 		case replyLost && s.looksApplied(live):
 			a.done(s)
+		case committed && s.kind == checkUnchanged:
 		case s != failed && !s.isOutdated(live) && !reverted:
 			rest = append(rest, s)
 		default:
-			if !s.createdAlready(live) {
+			if !a.isHarmless(s, live) {
 				a.conflicts[s.Path] = true
-			} else if isStaging(live.acl, s.ACL) {
+			} else if s.kind == createNode && isStaging(live.acl, s.ACL) {
 				a.withTemporaryACL.add(&planStep{Node: s.Node, kind: finishACL})
 			}
 			if live.code == wire.NoNode {
@@ -328,6 +375,19 @@ func (a *applier) recheck(ctx context.Context, batch []*planStep, failed *planSt
 		}
 	}
 	return rest, nil
+}
+
+// isHarmless reports whether the write of a client, which has invalidated a step, leaves the znode as good as the step would.
+func (a *applier) isHarmless(s *planStep, live *state) bool {
+	switch {
+	case a.stopsAtConflict && a.opts.Prune: // the client may be another deployment, whose other znodes this plan does not know
+		return false
+	case s.kind == deleteNode:
+		return live.code == wire.NoNode
+	case s.kind == createNode && a.opts.KeepExisting && live.code != wire.NoNode:
+		return s.children == 0 || !s.inheritsACL || sameACL(live.acl, s.ACL) // the children's ACLs were planned with this one
+	}
+	return s.createdAlready(live)
 }
 
 // withoutOrphans drops the creates whose parent a client has deleted since the plan was made.
@@ -346,9 +406,11 @@ func (a *applier) done(s *planStep) {
 	switch s.kind {
 	case createNode:
 		a.result.Created++
-		if s.staged() {
+		if s.staged() && !a.setsACLsInline() {
 			a.withTemporaryACL.add(&planStep{Node: s.Node, kind: finishACL})
 		}
+	case deleteNode:
+		a.result.Deleted++
 	case setData, setACL:
 		if !s.followsSetData {
 			a.result.Overwritten++

@@ -76,7 +76,9 @@ func withoutAversions(nodes []Node) []Node {
 	return nodes
 }
 
-func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
+func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) { atOnceAndInBatches(t, testCopy) }
+
+func testCopy(t *testing.T) {
 	for _, auth := range [][]string{nil, {"digest:operator:secret"}} {
 		o := server(t)
 		if got := apply(t, connect(t, o, auth...), sample(), Options{ExactSequenceCounters: true}); got.Created != len(sample()) || len(got.Conflicts) > 0 {
@@ -109,6 +111,10 @@ func TestApply_AloneAnnouncesAWrite(t *testing.T) {
 }
 
 func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
+	atOnceAndInBatches(t, testClientWrites)
+}
+
+func testClientWrites(t *testing.T) {
 	for _, canRaise := range []bool{true, false} {
 		ctx, c := t.Context(), connect(t, server(t))
 		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"),
@@ -156,7 +162,24 @@ func cutting(o client.Options, cut func(net.Conn)) client.Options {
 	return o
 }
 
-func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
+// applyInBatches makes every plan too large for one request.
+func applyInBatches(t *testing.T) {
+	old := maxAtomicBytes
+	maxAtomicBytes = 0
+	t.Cleanup(func() { maxAtomicBytes = old })
+}
+
+func atOnceAndInBatches(t *testing.T, test func(*testing.T)) {
+	t.Run("at once", test)
+	t.Run("in batches", func(t *testing.T) {
+		applyInBatches(t)
+		test(t)
+	})
+}
+
+func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) { atOnceAndInBatches(t, testLostReplies) }
+
+func testLostReplies(t *testing.T) {
 	for _, abort := range []bool{false, true} {
 		o := server(t)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -186,6 +209,7 @@ func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
 
 // The last multi of an interrupted run can be committed after the rerun has made its plan.
 func TestApply_FinishesZnodesThatAnInterruptedRunCreatesLate(t *testing.T) {
+	applyInBatches(t)
 	ctx, o := t.Context(), server(t)
 	plan := func() *Plan {
 		return must(newPlan(ctx, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true}))
@@ -223,7 +247,7 @@ func TestNewPlan_RefusesReservedPaths(t *testing.T) {
 }
 
 func TestApply_WritesTheLargestDataThatAServerAccepts(t *testing.T) {
-	for _, chroot := range []string{"", "/chroot"} { // below a chroot, the server's limit is not known
+	for _, chroot := range []string{"", "/chroot"} {
 		o := server(t)
 		apply(t, connect(t, o), []Node{open("/chroot", "")}, Options{})
 		o.Chroot = chroot

@@ -246,6 +246,9 @@ type state struct {
 	stat wire.Stat
 	// missingGrant says why the code is NoAuth, if the znode is an ancestor of the client's grants.
 	missingGrant error
+	children     []string // sorted; only read for Options.Prune
+	// hasWantedData stands in for data while a plan is applied.
+	hasWantedData bool
 }
 
 // readZnodes reads the data and ACLs of znodes.
@@ -279,6 +282,18 @@ func (c *Conn) readZnodes(ctx context.Context, paths []string) ([]state, error) 
 		}
 	}
 	return states, c.confirmUnreadable(ctx, paths, states)
+}
+
+// retry calls an idempotent function again after a lost connection.
+func (c *Conn) retry(ctx context.Context, call func() error) error {
+	for attempt := 1; ; attempt++ {
+		if err := call(); !needsResend(err) || attempt == maxAttempts {
+			return err
+		}
+		if err := c.reconnect(ctx); err != nil {
+			return fmt.Errorf("the connection was lost, and reconnecting to the server failed: %w", err)
+		}
+	}
 }
 
 // nextSequence returns the number of a znode's next sequential child, or on Keeper an upper bound of it.

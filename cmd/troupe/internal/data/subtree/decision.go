@@ -19,6 +19,7 @@ type Decision struct {
 	SetACL        bool `json:"set_acl,omitempty"`
 	FinishACL     bool `json:"finish_acl,omitempty"`
 	RaiseSequence bool `json:"raise_sequence,omitempty"`
+	Delete        bool `json:"delete,omitempty"`
 
 	// Content is a checksum of what is to be written.
 	Content  string    `json:"content,omitempty"`
@@ -35,10 +36,10 @@ func (p *Plan) decisions() iter.Seq[*Decision] {
 			parts.add(&Decision{Path: exactString(c.Path), Skip: true})
 		}
 	}
-	for _, steps := range []*table[planStep, *planStep]{&p.writes, &p.finalACLChanges} {
+	for _, steps := range p.stepTables() {
 		for s := range steps.all {
 			d := Decision{Path: exactString(s.Path), Create: s.kind == createNode, SetData: s.kind == setData, SetACL: s.kind == setACL,
-				FinishACL: s.kind == finishACL, RaiseSequence: s.kind == raiseSequence}
+				FinishACL: s.kind == finishACL, RaiseSequence: s.kind == raiseSequence, Delete: s.kind == deleteNode}
 			if !d.RaiseSequence {
 				d.Content = contentChecksum(s.Node)
 				d.Czxid, d.Mzxid, d.Aversion = s.plannedStat.Czxid, s.plannedStat.Mzxid, s.plannedStat.Aversion
@@ -68,6 +69,7 @@ func (d *Decision) merge(o *Decision) {
 	d.SetACL = d.SetACL || o.SetACL
 	d.FinishACL = d.FinishACL || o.FinishACL
 	d.RaiseSequence = d.RaiseSequence || o.RaiseSequence
+	d.Delete = d.Delete || o.Delete
 	if o.Content != "" {
 		d.Content, d.Czxid, d.Mzxid, d.Aversion = o.Content, o.Czxid, o.Mzxid, o.Aversion
 	}
@@ -75,14 +77,22 @@ func (d *Decision) merge(o *Decision) {
 
 // contentChecksum leaves out a node's counters, which grow with every write to the original znode.
 func contentChecksum(n *Node) string {
-	h := sha256.New()
-	fmt.Fprint(h, stablefmt.Sprintf("%d %d %q %t ", n.Kind, n.TTL, n.ACL, n.Data == nil))
+	h, acl := sha256.New(), n.ACL
+	if n.inheritsACL {
+		acl = nil
+	}
+	fmt.Fprint(h, stablefmt.Sprintf("%d %d %q %t ", n.Kind, n.TTL, acl, n.Data == nil))
 	h.Write(n.Data)
 	return fmt.Sprintf("%x", h.Sum(nil)[:8])
 }
 
 func (d *Decision) writes() bool {
-	return d.Create || d.SetData || d.SetACL || d.FinishACL || d.RaiseSequence
+	return d.Create || d.SetData || d.SetACL || d.FinishACL || d.RaiseSequence || d.Delete
+}
+
+// allowsDelete reports whether the plan deletes a znode, and has compared it in this state.
+func (d *Decision) allowsDelete(live wire.Stat) bool {
+	return d.Delete && live.Czxid == d.Czxid && live.Mzxid == d.Mzxid && live.Aversion == d.Aversion
 }
 
 // allowsOverwrite reports whether a znode, whose data or ACL differ from the node's, is as the plan has compared it, or as
@@ -110,6 +120,9 @@ func (s *SavedPlan) ID() string {
 		if d.writes() {
 			fmt.Fprint(h, stablefmt.Sprintf("%q %t %t %t %t %t %s %d %d %d\n",
 				d.Path, d.Create, d.SetData, d.SetACL, d.FinishACL, d.RaiseSequence, d.Content, d.Czxid, d.Mzxid, d.Aversion))
+		}
+		if d.Delete {
+			fmt.Fprintln(h, "delete")
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:8])

@@ -111,7 +111,7 @@ func (p *Plan) noteLostDeletes(ctx context.Context) error {
 		}
 		for i, live := range states {
 			if live.code == wire.OK && live.stat.Czxid <= p.opts.UnchangedSince && live.stat.EphemeralOwner == 0 {
-				p.note(&Node{Path: paths[i]}, Conflict, "a lost write has deleted it, and a restore deletes nothing")
+				p.note(&Node{Path: paths[i]}, Conflict, "a lost write has deleted it, which this restore does not redo")
 			}
 		}
 	}

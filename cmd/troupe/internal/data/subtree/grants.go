@@ -11,16 +11,12 @@ import (
 )
 
 // readGrants returns the client's current grants, or nil if it needs none.
-func (c *Conn) readGrants(ctx context.Context) (*remote.Grants, error) {
-	for attempt := 1; ; attempt++ {
-		own, err := remote.ReadGrants(ctx, c.conn.API, c.opts.Chroot)
-		if !needsResend(err) || attempt == maxAttempts {
-			return own, err
-		}
-		if err := c.reconnect(ctx); err != nil {
-			return nil, fmt.Errorf("the connection was lost, and reconnecting to the server failed: %w", err)
-		}
-	}
+func (c *Conn) readGrants(ctx context.Context) (own *remote.Grants, err error) {
+	err = c.retry(ctx, func() (err error) {
+		own, err = remote.ReadGrants(ctx, c.conn.API, c.opts.Chroot)
+		return err
+	})
+	return own, err
 }
 
 // checkGrant returns an error if the client's grants lack some rights on a path.

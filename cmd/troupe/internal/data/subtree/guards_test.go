@@ -145,6 +145,10 @@ func TestPlan_WritesOnlyWhatAnEarlierPlanHasShown(t *testing.T) {
 }
 
 func TestApply_EachWriteIsConditionalOnDataAndACL(t *testing.T) {
+	atOnceAndInBatches(t, testConditions)
+}
+
+func testConditions(t *testing.T) {
 	writable := []wire.ACL{{Perms: wire.PermAll &^ wire.PermCreate, ID: wire.OpenACL[0].ID}}
 	for _, canRaise := range []bool{true, false} {
 		ctx, c := t.Context(), connect(t, server(t))

@@ -1,11 +1,11 @@
 // Package subtree copies znodes over the client protocol while an ensemble serves. It works with any ZooKeeper-protocol server.
 //
-//	Conn.Walk, ParseExport, or a backup -> Nodes -> NewPlan -> Plan.Apply
+//	Conn.Walk, ParseExport, ReadDirectory, or a backup -> Nodes -> NewPlan -> Plan.Apply
 //	Conn.Walk -> Writer
 //
-// Applying a plan deletes nothing, and every write is conditional on the state that the plan has seen. It is not atomic, but
-// it can be repeated: a new plan holds what is still missing. A plan that a person has reviewed is saved (SavedPlan), and
-// limits the plan of the command that applies it.
+// Every write of a plan is conditional on the state that the plan has seen. A plan that fits into one request is one multi.
+// A larger one is sent in small multis on one session, and can be repeated: a new plan holds what is still missing. A plan
+// that a person has reviewed is saved (SavedPlan), and limits the plan of the command that applies it.
 //
 // Whatever has an entry for each znode is a table, which is sorted depth first in a temporary file. Planning and applying
 // are passes over such tables, so their memory does not grow with the number of znodes.
@@ -24,7 +24,7 @@ import (
 type Node struct {
 	Path string
 	Data []byte
-	ACL  []wire.ACL
+	ACL  []wire.ACL // if it is empty, an existing znode keeps its ACL, and a new one follows wire.ChildACL
 	Kind wire.NodeKind
 	TTL  int64 // in milliseconds
 	// Version and Aversion are the lowest data and ACL versions that the copied znode may have. NextSequence is the
@@ -38,6 +38,10 @@ type Node struct {
 	// IsAboveSubtree marks a znode above the subtree. It is created if it is missing, and never overwritten.
 	IsAboveSubtree bool
 	Line           int // the line in the export file, for errors; 0 if the node is not from a file
+	// IsBareDirectory means that the source says nothing about the data. Those of an existing znode stay, unless Options.Prune is set.
+	IsBareDirectory bool
+
+	inheritsACL bool // the source has no ACL, so ACL is empty, or planning has derived it from the parent's
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }
@@ -125,10 +129,15 @@ func temporaryACL(acl []wire.ACL, operator wire.ID) []wire.ACL {
 // isStaging reports whether a znode's live ACL is the wanted ACL plus the temporary entries for the operator. The
 // server expands those entries for each of the operator's identities.
 func isStaging(live, want []wire.ACL) bool {
+	own := withoutStaging(live, want)
+	return len(own) < len(live) && sameACL(own, want)
+}
+
+// withoutStaging returns an ACL without the pairs of entries that look temporary, unless they are wanted.
+func withoutStaging(live, want []wire.ACL) []wire.ACL {
 	has := func(perms wire.Perm, id wire.ID) bool { return slices.Contains(live, wire.ACL{Perms: perms, ID: id}) }
-	own := slices.DeleteFunc(slices.Clone(live), func(a wire.ACL) bool {
+	return slices.DeleteFunc(slices.Clone(live), func(a wire.ACL) bool {
 		added := a.Perms == stagingCreate && has(stagingAdmin, a.ID) || a.Perms == stagingAdmin && has(stagingCreate, a.ID)
 		return added && !slices.Contains(want, a)
 	})
-	return len(own) < len(live) && sameACL(own, want)
 }

@@ -192,8 +192,8 @@ func (r *reader) parseZnode(key, fields *yaml.Node) error {
 		}
 	}
 	switch {
-	case len(n.ACL) == 0:
-		return r.errorf(key, "%s has no acl field: add one, such as 'acl: world:anyone:cdrwa', which gives everybody all permissions", QuotePath(n.Path))
+	case seen("acl") && len(n.ACL) == 0:
+		return r.errorf(key, "%s has an empty acl: add an entry, such as world:anyone:r, or remove the field to use the parent's ACL", QuotePath(n.Path))
 	case seen("data") && seen("base64"):
 		return r.errorf(key, "%s has both data and base64 fields: keep only one", QuotePath(n.Path))
 	case seen("ttl") != (n.Kind == wire.TTL):

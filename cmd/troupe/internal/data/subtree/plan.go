@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/internal/cmdutil/progress"
+	"troupe/cmd/troupe/internal/data/dirtree"
 	"troupe/wire"
 )
 
@@ -17,6 +18,15 @@ import (
 type Options struct {
 	// Overwrite also resets the data and ACLs of existing znodes.
 	Overwrite bool
+	// KeepExisting means that any existing znode is as good as the wanted one, also if a client creates it after planning.
+	KeepExisting bool
+	// Prune also deletes the znodes below the wanted ones that are not wanted, except ephemerals and their ancestors.
+	Prune bool
+	// AllOrNothing makes Apply write nothing if the plan has a conflict, or if its one request meets one. That request then also
+	// checks the versions of the identical znodes, if it has room for them. Otherwise Apply writes all that is not in conflict.
+	AllOrNothing bool
+	// Diff fills in Change.Diff. Nothing else shows a znode's data.
+	Diff bool
 	// Approved, unless nil, is an earlier plan. The new plan has only those of its writes that are still to be done, and
 	// whose conditions still hold. Any other difference is a Conflict.
 	Approved *SavedPlan
@@ -54,6 +64,7 @@ type Action string
 const (
 	Create              Action = "create"
 	Overwrite           Action = "overwrite"
+	Delete              Action = "delete"
 	AdjustVersionsOrACL Action = "adjust" // raise a version or sequence counter, or replace a temporary ACL with the final one
 	DiffersButKept      Action = "differs"
 	Skip                Action = "skip"
@@ -65,6 +76,7 @@ type Change struct {
 	Action Action `json:"action"`
 	Path   string `json:"path"`
 	Detail string `json:"detail,omitempty"`
+	Diff   string `json:"diff,omitempty"` // of the data, in the unified format
 }
 
 // Plan is the difference between the wanted nodes and a server's znodes, with the writes that make the server match.
@@ -72,7 +84,7 @@ type Plan struct {
 	// Zxid is the server's zxid when planning began. The plan reflects all writes up to it.
 	Zxid           wire.Zxid
 	UnchangedCount int
-	// EphemeralCount is the number of ephemeral nodes, which are always skipped.
+	// EphemeralCount is the number of ephemeral nodes, which are always skipped, and of the ancestors that Options.Prune spares for them.
 	EphemeralCount int
 	// HasCounters reports whether any wanted node has a version or a sequence counter.
 	HasCounters bool
@@ -91,13 +103,17 @@ type Plan struct {
 	changes         table[Change, *Change]
 	counts          map[Action]int
 	writes          table[planStep, *planStep] // creates and data writes
+	deletions       table[planStep, *planStep] // children first
 	finalACLChanges table[planStep, *planStep] // ACL changes, which run last because a new ACL may forbid creates
-	maxRequest      int                        // the size of the largest request that the server accepts; 0 for Keeper, which has no limit
+	checks          table[planStep, *planStep] // of the identical znodes, for Options.AllOrNothing
+	fitsOneRequest  bool                       // apart from the ACL changes, if the server has none in a multi
+	sendsChecks     bool                       // that request has room for checks
+	maxRequest      int                        // the size of the largest request that the server is known to accept; 0 for Keeper, which has no limit
 	needsStaging    bool                       // some step is staged
 }
 
 // NewPlan compares nodes with the server's znodes, and changes nothing. Ancestors that neither side has are planned
-// without data, and with the ACL of the first node below them.
+// without data, and with the ACL of the first node below them, if that has one.
 func NewPlan(ctx context.Context, conn *Conn, nodes Nodes, o Options) (p *Plan, err error) {
 	p = &Plan{conn: conn, opts: o}
 	p.PreservesVersions, err = conn.SupportsSettingVersions(ctx)
@@ -136,6 +152,15 @@ type parent struct {
 	// wantedSequence is the node's counter, and lastSequential the child to be created with the highest number below it.
 	wantedSequence int32
 	lastSequential *Node
+	// acl is the ACL that the plan leaves behind; nil if it is unreadable. aclIsFromSource means that it is, or is inherited
+	// from, an ACL of the source, which need not allow the operator anything.
+	acl             []wire.ACL
+	aclIsFromSource bool
+	childACL        []wire.ACL // that of a new child without its own; nil until one needs it
+	// prunes means that the source lists the znode or an ancestor, and Options.Prune is set. unmatched are then the sorted
+	// names of the live children that planning has not yet passed.
+	prunes    bool
+	unmatched []string
 }
 
 // parentAt returns the parent for a znode that exists.
@@ -143,12 +168,28 @@ func parentAt(live *state) *parent {
 	if live.code == wire.NoAuth { // the stat may be unknown
 		return &parent{pzxid: math.MaxInt64}
 	}
-	return &parent{pzxid: live.stat.Pzxid}
+	return &parent{pzxid: live.stat.Pzxid, acl: live.acl}
 }
 
-func (p *Plan) note(n *Node, a Action, detail string) {
-	p.changes.add(&Change{a, n.Path, detail})
+func (p *Plan) note(n *Node, a Action, detail string) { p.noteWithDiff(n, a, detail, nil, nil) }
+
+func (p *Plan) noteWithDiff(n *Node, a Action, detail string, live, wanted []byte) {
+	c := &Change{Action: a, Path: n.Path, Detail: detail}
+	if p.opts.Diff {
+		c.Diff = unifiedDiff(c, live, wanted)
+	}
+	p.changes.add(c)
 	p.counts[a]++
+}
+
+// noteObstacle notes that a znode cannot be made as wanted. A deployment must not go ahead without it. The copy of an export
+// does, because its own ACLs may be what keeps the operator from reading a znode.
+func (p *Plan) noteObstacle(n *Node, why string) {
+	if p.opts.AllOrNothing && n.inheritsACL {
+		p.note(n, Conflict, why)
+	} else {
+		p.leaveAlone(n, why)
+	}
 }
 
 // leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not said the same.
@@ -170,13 +211,13 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	case up.blocked:
 		p.leaveAlone(n, "its parent is skipped")
 	case live.stat.EphemeralOwner != 0:
-		p.leaveAlone(n, "an ephemeral znode has this path now")
+		p.noteObstacle(n, "an ephemeral znode has this path now")
 	case live.code == wire.NoAuth:
 		const why = "it exists, and its ACL forbids reading it"
 		switch {
 		case n.IsAboveSubtree:
 		case p.opts.Overwrite || approved.writes():
-			p.leaveAlone(n, why)
+			p.noteObstacle(n, why)
 		default:
 			p.note(n, Skip, why)
 		}
@@ -209,8 +250,17 @@ func (p *Plan) planCreate(n *Node, up *parent) *parent {
 		up.step.children++
 	}
 	up.countCreate(n)
-	p.note(n, Create, "")
-	return &parent{step: &planStep{Node: n, kind: createNode}, missing: true, pzxid: up.pzxid}
+	p.noteWithDiff(n, Create, "", nil, n.Data)
+	aclIsFromSource := !n.inheritsACL || up.aclIsFromSource
+	return &parent{step: &planStep{Node: n, kind: createNode, allowsCreates: !aclIsFromSource}, missing: true, pzxid: up.pzxid,
+		acl: n.ACL, aclIsFromSource: aclIsFromSource}
+}
+
+// planDelete plans the deletion of a znode, on the condition that it is still in a state and has no children left.
+func (p *Plan) planDelete(path string, live *state) {
+	n := &Node{Path: path}
+	p.noteWithDiff(n, Delete, "", live.data, nil)
+	p.deletions.add(&planStep{Node: n, kind: deleteNode, plannedStat: live.stat})
 }
 
 // isProtected reports whether a client has written a znode after Options.UnchangedSince. A later write that stored the
@@ -242,9 +292,11 @@ func awaitsData(n *Node, live *state) bool {
 func (p *Plan) planExisting(n *Node, live *state) *parent {
 	before, self := p.changes.count, parentAt(live)
 	self.sequence = p.conn.nextSequence(live.stat)
-	staged := isStaging(live.acl, n.ACL)
+	staged := len(n.ACL) > 0 && isStaging(live.acl, n.ACL)
+	comparesData := !n.IsBareDirectory || p.opts.Prune
+	aclChanges := p.finalACLChanges.count
 	if !n.IsAboveSubtree {
-		p.planContent(n, live, !bytes.Equal(live.data, n.Data), !staged && !sameACL(live.acl, n.ACL))
+		p.planContent(n, live, comparesData && !bytes.Equal(live.data, n.Data), !n.inheritsACL && !staged && !sameACL(live.acl, n.ACL))
 	}
 	approved, isFirstPlan := p.approved, p.opts.Approved == nil
 	switch {
@@ -254,6 +306,9 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 		p.finalACLChanges.add(&planStep{Node: n, kind: finishACL, plannedStat: live.stat})
 	default:
 		p.leaveAlone(n, "its ACL was set after the plan")
+	}
+	if p.finalACLChanges.count > aclChanges {
+		self.acl, self.aclIsFromSource = n.ACL, true
 	}
 	now := self.sequence
 	counterIsLow := n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now
@@ -267,6 +322,9 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 	}
 	if p.changes.count == before && !n.IsAboveSubtree {
 		p.UnchangedCount++
+		if p.opts.AllOrNothing && comparesData {
+			p.checks.add(&planStep{Node: &Node{Path: n.Path}, kind: checkUnchanged, plannedStat: live.stat})
+		}
 	}
 	return self
 }
@@ -274,7 +332,10 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 // planContent plans the writes of the data and the ACL of a znode that exists.
 func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	var what []string
-	if dataDiffer {
+	switch {
+	case dataDiffer && n.IsBareDirectory:
+		what = append(what, fmt.Sprintf("data (%d bytes now, and the directory has no %s)", len(live.data), dirtree.DataFile))
+	case dataDiffer:
 		what = append(what, fmt.Sprintf("data (%d bytes now, %d wanted)", len(live.data), len(n.Data)))
 	}
 	if aclDiffers {
@@ -283,8 +344,8 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	detail, approved := strings.Join(what, ", "), p.approved
 	switch {
 	case detail == "":
-	case !p.opts.Overwrite && !approved.Create:
-		p.note(n, DiffersButKept, detail)
+	case p.opts.KeepExisting, !p.opts.Overwrite && !approved.Create:
+		p.noteWithDiff(n, DiffersButKept, detail, live.data, n.Data)
 	case p.opts.History.Fork != nil && (p.isProtected(n, live, dataDiffer) || aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]):
 		p.note(n, Conflict, "a later write has changed it too")
 	case p.opts.Approved != nil && !approved.allowsOverwrite(n, live, dataDiffer, aclDiffers), p.isProtected(n, live, dataDiffer):
@@ -293,7 +354,7 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 		p.leaveAlone(n, "its ACL may have been set after the plan")
 		p.UnverifiedCount++
 	default:
-		p.note(n, Overwrite, detail)
+		p.noteWithDiff(n, Overwrite, detail, live.data, n.Data)
 		if dataDiffer {
 			p.writes.add(&planStep{Node: n, kind: setData, plannedStat: live.stat})
 		}
@@ -310,4 +371,20 @@ func (p *Plan) Changes(yield func(*Change) bool) { p.changes.all(yield) }
 func (p *Plan) Count(a Action) int { return p.counts[a] }
 
 // Empty reports whether Apply would write nothing.
-func (p *Plan) Empty() bool { return p.writes.count+p.finalACLChanges.count == 0 }
+func (p *Plan) Empty() bool { return p.writes.count+p.deletions.count+p.finalACLChanges.count == 0 }
+
+// HasDrift reports whether the server's znodes differ from the wanted ones, or cannot be shown not to.
+func (p *Plan) HasDrift() bool {
+	if !p.Empty() || p.Count(Conflict) > 0 {
+		return true
+	}
+	return !p.opts.KeepExisting && (p.Count(DiffersButKept) > 0 || p.Count(Skip) > p.EphemeralCount)
+}
+
+// MayDelete reports whether deletions were asked for, or are planned.
+func (p *Plan) MayDelete() bool { return p.opts.Prune || p.deletions.count > 0 }
+
+// stepTables returns the tables of all writes, in their order within one request.
+func (p *Plan) stepTables() []*table[planStep, *planStep] {
+	return []*table[planStep, *planStep]{&p.deletions, &p.writes, &p.finalACLChanges}
+}

@@ -1,6 +1,7 @@
 package subtree
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,12 +15,25 @@ type planPass struct {
 	ancestors []*parent // the first is "/"
 	counters  *cursor[sequenceCounter, *sequenceCounter]
 	earlier   *cursor[Decision, *Decision] // nil without Options.Approved
+	inherited map[string][]wire.ACL        // the ACLs of new znodes, by that of their parent
+	unwanted  table[liveZnode, *liveZnode] // the children of wanted znodes that the source lacks, for Options.Prune
+}
+
+// initTables prepares an empty plan for the nodes.
+func (p *Plan) initTables(nodes Nodes) {
+	p.spool, p.root, p.counts = nodes.spool, nodes.root, make(map[Action]int)
+	p.changes.spool, p.checks.spool = p.spool, p.spool
+	for _, steps := range p.stepTables() {
+		steps.spool = p.spool
+	}
 }
 
 // compareAll plans the writes for all nodes.
 func (p *Plan) compareAll(ctx context.Context, nodes Nodes) error {
-	p.spool, p.root, p.counts = nodes.spool, nodes.root, make(map[Action]int)
-	p.changes.spool, p.writes.spool, p.finalACLChanges.spool = p.spool, p.spool, p.spool
+	p.initTables(nodes)
+	if p.opts.Prune && nodes.isEmpty() {
+		return cmp.Or(p.spool.err, errEmptySource)
+	}
 	counters := &table[sequenceCounter, *sequenceCounter]{spool: p.spool}
 	total, err := p.checkPaths(nodes, counters)
 	if err != nil {
@@ -29,7 +43,8 @@ func (p *Plan) compareAll(ctx context.Context, nodes Nodes) error {
 		return err
 	}
 	p.Zxid = p.conn.LastZxid()
-	pass := &planPass{Plan: p, counters: newCursor(counters.all)}
+	pass := &planPass{Plan: p, counters: newCursor(counters.all), inherited: make(map[string][]wire.ACL)}
+	pass.unwanted.spool = p.spool
 	defer pass.counters.stop()
 	if earlier := p.opts.Approved; earlier != nil {
 		if p.Zxid < earlier.Zxid {
@@ -87,6 +102,9 @@ func (p *planPass) run(ctx context.Context, nodes Nodes) error {
 		}
 	}
 	p.seekApproved("")
+	if err := p.prune(ctx); err != nil {
+		return err
+	}
 	return p.noteLostDeletes(ctx)
 }
 
@@ -99,6 +117,9 @@ func (p *planPass) compareBatch(ctx context.Context, batch []*Node) error {
 		}
 	}
 	states, err := p.conn.readZnodes(ctx, paths)
+	if err == nil && p.opts.Prune {
+		err = p.listChildren(ctx, paths, states)
+	}
 	if err != nil {
 		return err
 	}
@@ -133,7 +154,13 @@ func (p *planPass) compareNode(ctx context.Context, n *Node, live *state) error 
 	p.inferCounter(n)
 	p.HasCounters = p.HasCounters || max(n.NextSequence, n.Version, n.Aversion) > 0
 	p.seekApproved(n.Path)
+	if err := p.inheritACL(ctx, n, live, up); err != nil {
+		return err
+	}
 	self := p.add(n, live, up)
+	if err := p.matchChildren(n, live, self, up); err != nil {
+		return err
+	}
 	self.path, self.wantedSequence = n.Path, n.NextSequence
 	p.ancestors = append(p.ancestors, self)
 	return p.compareChildren(ctx, n.Path, live, self)
@@ -143,6 +170,7 @@ func (p *planPass) compareNode(ctx context.Context, n *Node, live *state) error 
 func (p *planPass) leaveSubtree() error {
 	done := p.ancestors[len(p.ancestors)-1]
 	p.ancestors = p.ancestors[:len(p.ancestors)-1]
+	p.passUnwanted(done, "")
 	if done.step != nil {
 		p.writes.add(done.step)
 		p.needsStaging = p.needsStaging || done.step.staged()
@@ -158,9 +186,13 @@ func (p *planPass) seekApproved(path string) {
 		return
 	}
 	for d := p.earlier.take(path); d != nil; d = p.earlier.take(path) {
-		if string(d.Path) == path {
+		switch {
+		case string(d.Path) == path:
 			p.approved = *d
-		} else if d.writes() {
+		case d.Delete && p.opts.Prune: // prune compares it
+		case d.Delete:
+			p.note(&Node{Path: string(d.Path)}, Conflict, "the plan deletes it, which needs --prune")
+		case d.writes():
 			p.note(&Node{Path: string(d.Path)}, Conflict, "the source no longer has it")
 		}
 	}

@@ -1,8 +1,6 @@
 package subtree
 
 import (
-	"bytes"
-
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 )
@@ -15,6 +13,8 @@ const (
 	setData
 	setACL
 	finishACL // replace the temporary ACL of a created znode with its final ACL
+	deleteNode
+	checkUnchanged // write nothing, but fail the multi if the znode's data were set since planning
 )
 
 // planStep is one conditional write of a plan.
@@ -28,10 +28,12 @@ type planStep struct {
 	// oversized means that the data fit a plain setData, but perhaps not a create or a multi. They are written after the
 	// step's other operations.
 	oversized bool
+	// allowsCreates means that the ACL is inherited from an existing znode, so the operator needs no staging ACL.
+	allowsCreates bool
 }
 
 func (s *planStep) staged() bool {
-	return s.kind == createNode && s.children > 0 && needsStaging(s.ACL)
+	return s.kind == createNode && s.children > 0 && !s.allowsCreates && needsStaging(s.ACL)
 }
 
 func (s *planStep) writesData() bool { return s.kind == createNode || s.kind == setData }
@@ -81,7 +83,14 @@ func (a *applier) requests(s *planStep) (ops []wire.Request, after *wire.SetData
 			raise.Version = 0
 		}
 	case setACL, finishACL:
-		ops = append(a.statCheck(s), &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: s.plannedStat.Aversion, InMulti: a.PreservesVersions})
+		if !s.followsSetData || !a.setsACLsInline() { // otherwise the same multi has checked the znode, and then changed it
+			ops = a.statCheck(s)
+		}
+		ops = append(ops, &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: s.plannedStat.Aversion, InMulti: a.PreservesVersions})
+	case deleteNode:
+		ops = append(a.statCheck(s), &wire.Delete{Path: s.Path, Version: s.plannedStat.Version})
+	case checkUnchanged:
+		ops = append(ops, &wire.Check{Path: s.Path, Version: s.plannedStat.Version})
 	}
 	if s.oversized {
 		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version}
@@ -127,20 +136,22 @@ func (a *applier) statCheck(s *planStep) []wire.Request {
 // looksApplied reports whether a znode looks as if the step had been carried out.
 func (s *planStep) looksApplied(live *state) bool {
 	switch {
-	case live.code == wire.NoNode, s.kind == raiseSequence:
+	case s.kind == deleteNode:
+		return live.code == wire.NoNode
+	case live.code == wire.NoNode, s.kind == raiseSequence, s.kind == checkUnchanged:
 		return false
 	case live.code == wire.NoAuth:
 		return s.kind != setData
 	case s.writesACL():
 		return sameACL(live.acl, s.ACL)
 	}
-	return bytes.Equal(live.data, s.Data)
+	return live.hasWantedData
 }
 
 // createdAlready reports whether the znode of a create exists with the wanted data and ACL, or with the staging ACL.
 // That is no conflict: the last multi of an interrupted run can be committed after the rerun has made its plan.
 func (s *planStep) createdAlready(live *state) bool {
-	return s.kind == createNode && live.code == wire.OK && live.stat.EphemeralOwner == 0 && bytes.Equal(live.data, s.Data) &&
+	return s.kind == createNode && live.code == wire.OK && live.stat.EphemeralOwner == 0 && live.hasWantedData &&
 		(sameACL(live.acl, s.ACL) || isStaging(live.acl, s.ACL))
 }
 

@@ -24,6 +24,7 @@ const savedPlanFormat = 1
 type SavedPlan struct {
 	Zxid      wire.Zxid `json:"zxid"` // see Plan.Zxid
 	Overwrite bool      `json:"overwrite"`
+	Prune     bool      `json:"prune,omitempty"`
 	Origin    Origin    `json:"origin"`
 	// Nodes are the wanted znodes; nil if the plan was saved without its data.
 	Nodes []Node `json:"-"`
@@ -46,7 +47,7 @@ type Origin struct {
 
 // Save returns the plan's record, without its data.
 func (p *Plan) Save(origin Origin) *SavedPlan {
-	return &SavedPlan{Zxid: p.Zxid, Overwrite: p.opts.Overwrite, Origin: origin, decisions: p.decisions(), spool: p.spool}
+	return &SavedPlan{Zxid: p.Zxid, Overwrite: p.opts.Overwrite, Prune: p.opts.Prune, Origin: origin, decisions: p.decisions(), spool: p.spool}
 }
 
 type savedNode struct {
@@ -141,7 +142,8 @@ func ParseSavedPlan(file io.Reader) (*SavedPlan, error) {
 	s := &SavedPlan{decisions: decisions.all, spool: decisions.spool}
 	var format int
 	var checksum string
-	fields := map[string]any{"troupe_plan": &format, "sha256": &checksum, "zxid": &s.Zxid, "overwrite": &s.Overwrite, "origin": &s.Origin}
+	fields := map[string]any{"troupe_plan": &format, "sha256": &checksum, "zxid": &s.Zxid, "overwrite": &s.Overwrite, "prune": &s.Prune,
+		"origin": &s.Origin}
 	d := json.NewDecoder(textReader(file))
 	err := decodeMembers(d, '{', func() error {
 		name, err := d.Token()

@@ -68,5 +68,5 @@ func (p *Plan) checkSequenceCounter(up *parent) error {
 		"so sequential creates there would get out of order and then fail with NodeExists. Nothing was written. "+
 		"If nobody creates sequential znodes there, add --ignore-sequence-counters",
 		QuotePath(up.lastSequential.Path), up.sequence)
-	return &LineError{up.lastSequential.Line, text}
+	return up.lastSequential.errorWithLine(text)
 }

@@ -2,6 +2,7 @@ package subtree
 
 import (
 	"slices"
+	"strings"
 
 	"troupe/wire"
 )
@@ -49,11 +50,23 @@ func (n *Node) encode(e *wire.Encoder) {
 	e.Int64(n.TTL)
 	e.Int64(int64(n.Czxid))
 	e.Bool(n.IsAboveSubtree)
+	e.Bool(n.IsBareDirectory)
+	e.Bool(n.inheritsACL)
 }
 
 func (n *Node) decode(path string, d *wire.Decoder) {
 	*n = Node{Path: path, Data: d.Buffer(), ACL: decodeACL(d), Kind: wire.NodeKind(d.Int32()), Version: d.Int32(), Aversion: d.Int32(), NextSequence: d.Int32(),
-		Line: int(d.Int32()), TTL: d.Int64(), Czxid: wire.Zxid(d.Int64()), IsAboveSubtree: d.Bool()}
+		Line: int(d.Int32()), TTL: d.Int64(), Czxid: wire.Zxid(d.Int64()), IsAboveSubtree: d.Bool(), IsBareDirectory: d.Bool(), inheritsACL: d.Bool()}
+}
+
+// afterDescendants ends the key of a deletion, which then sorts after the deletions of the znode's children. No name has this byte.
+const afterDescendants = "/\xff"
+
+func (s *planStep) key() string {
+	if s.kind == deleteNode {
+		return s.Path + afterDescendants
+	}
+	return s.Path
 }
 
 func (s *planStep) encode(e *wire.Encoder) {
@@ -61,6 +74,7 @@ func (s *planStep) encode(e *wire.Encoder) {
 	e.Int32(int32(s.kind))
 	e.Int32(s.children)
 	e.Bool(s.followsSetData)
+	e.Bool(s.allowsCreates)
 	if s.kind != createNode {
 		e.Stat(&s.plannedStat)
 	}
@@ -69,7 +83,10 @@ func (s *planStep) encode(e *wire.Encoder) {
 func (s *planStep) decode(path string, d *wire.Decoder) {
 	n := new(Node)
 	n.decode(path, d)
-	*s = planStep{Node: n, kind: stepKind(d.Int32()), children: d.Int32(), followsSetData: d.Bool()}
+	*s = planStep{Node: n, kind: stepKind(d.Int32()), children: d.Int32(), followsSetData: d.Bool(), allowsCreates: d.Bool()}
+	if s.kind == deleteNode {
+		s.Path = strings.TrimSuffix(path, afterDescendants)
+	}
 	if s.kind != createNode {
 		s.plannedStat = d.Stat()
 	}
@@ -80,16 +97,17 @@ func (c *Change) key() string { return c.Path }
 func (c *Change) encode(e *wire.Encoder) {
 	e.String(string(c.Action))
 	e.String(c.Detail)
+	e.String(c.Diff)
 }
 
 func (c *Change) decode(path string, d *wire.Decoder) {
-	*c = Change{Path: path, Action: Action(d.String()), Detail: d.String()}
+	*c = Change{Path: path, Action: Action(d.String()), Detail: d.String(), Diff: d.String()}
 }
 
 func (c *Decision) key() string { return string(c.Path) }
 
 func (c *Decision) encode(e *wire.Encoder) {
-	for _, v := range [...]bool{c.Skip, c.Create, c.SetData, c.SetACL, c.FinishACL, c.RaiseSequence} {
+	for _, v := range [...]bool{c.Skip, c.Create, c.SetData, c.SetACL, c.FinishACL, c.RaiseSequence, c.Delete} {
 		e.Bool(v)
 	}
 	e.String(c.Content)
@@ -100,7 +118,7 @@ func (c *Decision) encode(e *wire.Encoder) {
 
 func (c *Decision) decode(path string, d *wire.Decoder) {
 	*c = Decision{Path: exactString(path), Skip: d.Bool(), Create: d.Bool(), SetData: d.Bool(), SetACL: d.Bool(), FinishACL: d.Bool(),
-		RaiseSequence: d.Bool(), Content: d.String(), Czxid: wire.Zxid(d.Int64()), Mzxid: wire.Zxid(d.Int64()), Aversion: d.Int32()}
+		RaiseSequence: d.Bool(), Delete: d.Bool(), Content: d.String(), Czxid: wire.Zxid(d.Int64()), Mzxid: wire.Zxid(d.Int64()), Aversion: d.Int32()}
 }
 
 func (c *sequenceCounter) key() string            { return c.path }
