@@ -5,6 +5,8 @@ package loadgen
 import (
 	"cmp"
 	"context"
+	"math"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"testing"
@@ -139,6 +141,30 @@ func TestOpenLoop_BurstsAreSplitEvenlyAcrossSessions(t *testing.T) {
 	}
 	if err := c.closeSessions(ctx); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestOpenLoop_PoissonArrivalsAreIndependent looks at the times when the requests were due, which do not depend on the clock.
+// For exponential gaps, the standard deviation equals the mean.
+func TestOpenLoop_PoissonArrivalsAreIndependent(t *testing.T) {
+	const rate, samples = 100_000, 10_000
+	c := &workers{ended: make(chan sessionEnd, 2)}
+	c.sessions = []*session{{workers: c}, {workers: c}}
+	c.beginPoisson(rate, 0, rand.New(rand.NewPCG(1, 2))) // without slots, every request stays due
+	for tick := time.NewTicker(time.Millisecond); min(c.sessions[0].due(), c.sessions[1].due()) <= samples; <-tick.C {
+	}
+	c.stop()
+	for i, s := range c.sessions {
+		var sum, squares float64
+		for k := range samples {
+			gap := s.openLoop.arrivals[k+1].Sub(s.openLoop.arrivals[k]).Seconds() * rate / 2
+			sum += gap
+			squares += gap * gap
+		}
+		mean := sum / samples
+		if deviation := math.Sqrt(squares/samples - mean*mean); math.Abs(mean-1) > 0.05 || math.Abs(deviation-1) > 0.05 {
+			t.Errorf("session %d: gaps have a mean of %.2f and a deviation of %.2f times the expected gap, want 1 and 1", i, mean, deviation)
+		}
 	}
 }
 

@@ -88,11 +88,15 @@ func (c rateComparison) outcome() outcome {
 
 // cell is the ratio in the manual.
 func (c rateComparison) cell() string {
-	text := c.outcome().label(c.ratio.String())
-	if slices.ContainsFunc(c.targets, func(t load.TargetSamples) bool { return t.Drifts }) {
-		text += " †"
+	return markDrift(c.outcome().label(c.ratio.String()), c.targets...)
+}
+
+// markDrift marks a figure if the cost of one of its targets had not levelled off.
+func markDrift(figure string, targets ...load.TargetSamples) string {
+	if slices.ContainsFunc(targets, func(t load.TargetSamples) bool { return t.Drifts }) {
+		return figure + " †"
 	}
-	return text
+	return figure
 }
 
 // costs holds a metric of which less is better, by target.

@@ -1,9 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"troupe/bench/internal/failover"
+	"troupe/bench/internal/load"
 	"troupe/bench/internal/report"
 )
 
@@ -11,32 +15,22 @@ func outage(t *failover.TargetSamples) report.Spread {
 	return report.SpreadOf(report.Collect(t.Samples, func(s *failover.Sample) float64 { return s.WriteOutageMillis }))
 }
 
-// countsSessions reports whether the results say which clients were disconnected. Those of releases before 0.12 do not.
-func countsSessions(r *failover.Report) bool {
-	d := r.Rows[0].Targets[0].Disturbance()
-	return d.FaultyServer.Sessions+d.OtherServers.Sessions > 0
-}
-
-// countsNewSessions reports whether the results say how many new sessions failed. Those of releases before 0.13 do not.
-func countsNewSessions(r *failover.Report) bool {
-	return r.Rows[0].Targets[0].Disturbance().NewSessions.Attempted > 0
-}
-
+// writeFailover shows ZooKeeper with the transport that had the shorter outage.
 func writeFailover(b *report.Document, r *failover.Report) {
-	headings := []string{"fault", "system", "time without writes, ms"}
-	if countsSessions(r) {
-		headings = append(headings, "leader's clients disconnected", "their failed requests", "other clients disconnected", "their failed requests")
-	}
-	if countsNewSessions(r) {
-		headings = append(headings, "new sessions failed")
-	}
-	b.Header(headings...)
+	b.Header("fault", "system", "time without writes, ms", "leader's clients disconnected", "other clients disconnected", "failed requests",
+		"new sessions failed")
 	for _, row := range r.Rows {
-		for _, t := range row.Targets {
-			d := t.Disturbance()
-			cells := []string{string(row.Fault), systemName(t.Target, false), outage(&t).String(),
-				d.FaultyServer.String(), fmt.Sprint(d.IndeterminateWrites), d.OtherServers.String(), fmt.Sprint(d.FailedWrites), d.NewSessions.String()}
-			b.Row(cells[:len(headings)]...)
+		byOutage := slices.SortedStableFunc(slices.Values(row.Targets), func(a, b failover.TargetSamples) int {
+			return cmp.Compare(outage(&a).Median, outage(&b).Median)
+		})
+		for _, system := range []string{load.Troupe, load.Apache} {
+			i := slices.IndexFunc(byOutage, func(t failover.TargetSamples) bool { return strings.HasPrefix(t.Target, system) })
+			if i < 0 {
+				continue
+			}
+			d := byOutage[i].Disturbance()
+			b.Row(string(row.Fault), load.DisplayName(system), outage(&byOutage[i]).String(), d.FaultyServer.String(), d.OtherServers.String(),
+				fmt.Sprint(d.IndeterminateWrites+d.FailedWrites), d.NewSessions.String())
 		}
 	}
 	b.EmptyLine()

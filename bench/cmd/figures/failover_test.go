@@ -24,22 +24,11 @@ func TestFailoverTables_AddUpTheRunsAndTakeTheLessDisturbedZooKeeper(t *testing.
 	b.Header("", "Troupe", "ZooKeeper")
 	summarizeFailover(&b, r)
 	for _, want := range []string{
-		"| kill-leader | Troupe | 100 (100 to 100) | 2 of 14 | 2 | 8 of 26 | 8 |",
+		"| kill-leader | Troupe | 100 (100 to 100) | 2 of 14 | 8 of 26 | 10 |",
 		"are disconnected, % | 30.8, a loss | 15.4 |",
 	} {
 		if !strings.Contains(b.Markdown(), want) {
 			t.Errorf("got these tables, want %q in them:\n%s", want, b.Markdown())
-		}
-	}
-}
-
-func TestFailoverTable_ShowsNewSessionsOnlyIfTheResultsCountThem(t *testing.T) {
-	for count, want := range map[failover.NewSessionCount]int{{}: 0, {Attempted: 9, Failed: 2}: 1} {
-		troupe := failover.TargetSamples{Target: load.Troupe, Samples: []failover.Sample{{OtherServers: failover.SessionCount{Sessions: 1}, NewSessions: count}}}
-		var b report.Document
-		writeFailover(&b, &failover.Report{Rows: []failover.FaultResults{{Fault: failover.ShortPause, Targets: []failover.TargetSamples{troupe}}}})
-		if text := b.Markdown(); strings.Count(text, "new sessions failed") != want || strings.Count(text, "| "+count.String()+" |\n") != want {
-			t.Errorf("got this table, want %d columns with the count %v:\n%s", want, count, text)
 		}
 	}
 }

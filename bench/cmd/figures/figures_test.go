@@ -54,7 +54,7 @@ func TestGenerate_KeepsOnlyTheMethodWithoutResults(t *testing.T) {
 	files, err := generate(repository, results(t.TempDir()))
 	require.NoError(t, err)
 	page, _, _ := strings.Cut(string(files[performancePage]), "\n## Benchmark an ensemble") // the commands have a table of their own
-	if strings.Contains(page, "\n|") || strings.Count(page+string(files[methodsPage]), "No result is published") != len(parts) {
+	if strings.Contains(page, "\n|") || strings.Count(page+string(files[methodsPage])+string(files[resultsPage]), "No result is published") != len(parts) {
 		t.Errorf("got this page, want a command in place of every table:\n%s", page)
 	}
 }

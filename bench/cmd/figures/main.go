@@ -21,21 +21,24 @@ import (
 	"slices"
 	"syscall"
 
-	"troupe/bench/internal/report"
 	"troupe/bench/internal/runner"
 	"troupe/bench/tests/servertest"
 )
 
+const slowdiskPackage = "./bench/cmd/slowdisk"
+
 type options struct {
-	binary, classPath string
-	smokeDir          string
+	binary, classPath, etcd string
+	smokeDir                string
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", "", "the troupe binary to measure; by default, one is built like a release")
 	flag.StringVar(&o.classPath, "classpath", "", "ZooKeeper's class path; by default, Maven fetches "+servertest.NewestApacheVersion)
-	flag.StringVar(&o.smokeDir, "smoke", "", "only check that the parts work: tiny runs, without ZooKeeper unless -classpath is set, and all output in this `directory`")
+	flag.StringVar(&o.etcd, "etcd", "", "the etcd binary to measure; by default, "+etcdVersion+" is built")
+	flag.StringVar(&o.smokeDir, "smoke", "",
+		"only check that the parts work: tiny runs, with ZooKeeper and etcd only if their flags are set, and all output in this `directory`")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: figures [flags] [all | readme | PART...]")
 		flag.PrintDefaults()
@@ -44,7 +47,7 @@ func main() {
 				fmt.Fprintf(os.Stderr, "%-15s is measured with %s\n", p.name, by.name)
 				continue
 			}
-			fmt.Fprintf(os.Stderr, "%-15s about %d min  %s\n", p.name, p.minutes, commandLine(p.arguments(options{})))
+			fmt.Fprintf(os.Stderr, "%-15s about %d min  %s\n", p.name, p.minutes, p.commandLine(options{}))
 		}
 	}
 	flag.Parse()
@@ -85,6 +88,12 @@ func (o options) run(ctx context.Context, names []string) (err error) {
 			return err
 		}
 	}
+	if slices.ContainsFunc(selected, o.measuresEtcd) {
+		path := work + string(filepath.ListSeparator) + os.Getenv("PATH") // where the benchmark looks for etcd
+		if err := errors.Join(installEtcd(ctx, o.etcd, work), os.Setenv("PATH", path)); err != nil {
+			return err
+		}
+	}
 	for _, p := range selected { // a part that fails keeps its old results, and does not cost the others
 		if failed := o.measure(ctx, p, work); failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", p.name, failed))
@@ -95,9 +104,16 @@ func (o options) run(ctx context.Context, names []string) (err error) {
 
 // measure runs one part, and replaces its result file.
 func (o options) measure(ctx context.Context, p part, work string) error {
-	args := p.arguments(o)
 	file := filepath.Join(work, p.name+".json")
-	if err := execute(ctx, o.binary, slices.Concat(args, []string{"--json", file, "--classpath", o.classPath})...); err != nil {
+	command := slices.Concat([]string{o.binary}, p.arguments(o), []string{"--json", file, "--classpath", o.classPath})
+	if o.usesSlowDisks(p) {
+		slowdisk := filepath.Join(work, "slowdisk") // "go run" would not pass a signal on
+		if err := execute(ctx, "go", "build", "-o", slowdisk, slowdiskPackage); err != nil {
+			return err
+		}
+		command = append([]string{slowdisk, p.slowDisks}, command...)
+	}
+	if err := execute(ctx, command[0], command[1:]...); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(file)
@@ -108,7 +124,7 @@ func (o options) measure(ctx context.Context, p part, work string) error {
 	if err := json.Unmarshal(text, &header); err != nil || header.Command == nil {
 		return errors.Join(errors.New("the results name no command"), err)
 	}
-	withoutLocalPaths := fmt.Appendf(nil, "%q", commandLine(args))
+	withoutLocalPaths := fmt.Appendf(nil, "%q", p.commandLine(o))
 	text = bytes.Replace(text, header.Command, withoutLocalPaths, 1)
 	if !p.alsoTLS {
 		return writeFile(o.results().file(p.name), text)
@@ -119,8 +135,6 @@ func (o options) measure(ctx context.Context, p part, work string) error {
 	}
 	return errors.Join(writeFile(o.results().file(p.name), plaintext), writeFile(o.results().file(p.name+runner.TLSSuffix), withTLS))
 }
-
-func commandLine(args []string) string { return "troupe " + report.ShellCommand(args...) }
 
 func (o options) results() results { return results(filepath.Join(o.smokeDir, resultsDir)) }
 

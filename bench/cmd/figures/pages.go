@@ -23,6 +23,7 @@ const (
 	chartsDir       = "bench/charts"
 	performancePage = "cmd/troupe/manual/performance.md"
 	methodsPage     = "bench/README.md"
+	resultsPage     = "bench/results/README.md"
 	readme          = "README.md"
 )
 
@@ -93,7 +94,7 @@ func (p part) replaceIn(page []byte, all results) ([]byte, error) {
 	}
 	var b report.Document
 	if err := p.write(&b, all, p.name); errors.Is(err, fs.ErrNotExist) {
-		b.Paragraphf("No result is published. The command is `%s`.", commandLine(p.measuredBy().arguments(options{})))
+		b.Paragraphf("No result is published. The command is `%s`.", p.measuredBy().commandLine(options{}))
 	} else if err != nil {
 		return nil, err
 	}
@@ -155,10 +156,11 @@ func writeMachine(b *report.Document, all results, _ string) error {
 	return nil
 }
 
-// peer names ZooKeeper's version, if it was measured.
-func peer(h report.Header) string {
-	if version, _, _ := strings.Cut(h.Machine.ServerVersions[load.Apache], "-"); version != "" {
-		return " and ZooKeeper " + version
+// zooKeeperRelease names ZooKeeper with its version; "" if it was not measured.
+func zooKeeperRelease(h report.Header) string {
+	versions := h.Machine.ServerVersions
+	if version, _, _ := strings.Cut(cmp.Or(versions[load.Apache], versions[load.ApacheNetty]), "-"); version != "" {
+		return "ZooKeeper " + version
 	}
 	return ""
 }
@@ -166,7 +168,14 @@ func peer(h report.Header) string {
 // describeSource returns the paragraph below a table.
 func describeSource(h report.Header, runs string) string {
 	commit, _, _ := strings.Cut(h.Machine.Revision, " checked out")
-	text := fmt.Sprintf("Troupe %s (%s)%s; %s", h.Machine.Version, commit, peer(h), runs)
+	systems := []string{fmt.Sprintf("Troupe %s (%s)", h.Machine.Version, commit)}
+	if release := zooKeeperRelease(h); release != "" {
+		systems = append(systems, release)
+	}
+	if version := h.Machine.ServerVersions[load.Etcd]; version != "" {
+		systems = append(systems, "etcd "+version)
+	}
+	text := english.WordSeries(systems, "and") + "; " + runs
 	if h.Command != "" {
 		text += fmt.Sprintf(": `%s`", h.Command)
 	}

@@ -14,7 +14,9 @@ import (
 // headlines write the rows of the README's table, each from the results of the part with its name.
 var headlines = []part{
 	{name: "failover", write: from(summarizeFailover)},
-	{name: "throughput", write: from(summarizeThroughput)},
+	{name: "writers", write: from(summarizeWriters)},
+	{name: "small", write: from(summarizeSmall)},
+	{name: "throughput", write: from(summarizeLoneWriter)},
 	{name: "footprint", write: from(summarizeFootprint)},
 }
 
@@ -42,31 +44,24 @@ func writeSummary(b *report.Document, all results, _ string) error {
 	}
 	b.EmptyLine()
 	slices.Sort(releases)
-	b.Paragraphf("Troupe %s%s on %d shared CPUs: see the [method and all results](%s#method).",
-		strings.Join(slices.Compact(releases), " or "), peer(machine), machine.Machine.Cores, performancePage)
+	b.Paragraphf("Troupe %s and %s on %d shared CPUs: see the [method and all results](%s#method).",
+		strings.Join(slices.Compact(releases), " or "), zooKeeperRelease(machine), machine.Machine.Cores, performancePage)
 	return nil
 }
 
-// summarizeThroughput has the concurrent clients, and the lone writer because it is Troupe's worst case.
-func summarizeThroughput(b *report.Document, r *load.Report) {
-	for _, line := range []struct {
-		label    string
-		workload load.Workload
-		clients  int
-	}{
-		{label: "reads per second, 50 clients", workload: load.Get, clients: 50},
-		{label: "writes per second, 50 clients", workload: load.Set, clients: 50},
-		{label: "writes per second, a lone writer", workload: load.Set, clients: 1},
-	} {
-		for _, row := range r.Rows {
-			if row.Workload != line.workload || row.Concurrency != (load.Concurrency{Sessions: line.clients, Outstanding: 1}) {
-				continue
-			}
-			c := compareRates(row, r.Settings)
-			ours, theirs, _ := strings.Cut(pair(c.targets, rate), " / ")
-			b.Row(line.label, c.outcome().label(ours), theirs)
+// summarizeLoneWriter has Troupe's worst case.
+func summarizeLoneWriter(b *report.Document, r *load.Report) {
+	for _, row := range r.Rows {
+		if row.Workload == load.Set && row.Concurrency == (load.Concurrency{Sessions: 1, Outstanding: 1}) {
+			summarizeRate(b, "writes per second of a lone writer, without a network delay", row, r.Settings)
 		}
 	}
+}
+
+func summarizeRate(b *report.Document, name string, row load.WorkloadResults, s load.Settings) {
+	c := compareRates(row, s)
+	ours, theirs, _ := strings.Cut(pair(c.targets, rate), " / ")
+	b.Row(name, c.outcome().label(ours), theirs)
 }
 
 func summarizeCost(b *report.Document, name string, c costComparison) {

@@ -44,19 +44,20 @@ func joinPair[Target any](targets []Target, format func(*Target) string) string 
 
 func rate(t *load.TargetSamples) float64 { return t.Median.OpsPerSecond }
 
+func opsPerSecond(s *load.Sample) float64 { return s.OpsPerSecond }
+
 func writeSweep(b *report.Document, all results, part string) error {
 	r, err := sweep.ReadFiles(all.file(part))
 	if err != nil {
 		return err
 	}
-	var shown []sweep.Comparison
-	for _, c := range r.Comparisons() {
-		if c.Target == load.Troupe && slices.Contains([]int{0, 100}, c.ReadPercent) {
-			b.Table(c.Table())
-			shown = append(shown, c)
-		}
+	b.Header("Troupe", "writes/s", "reads/s", "busiest server's CPU time per write / read, µs")
+	for _, size := range r.Sizes {
+		writes, reads := size.SamplesOf(0, load.Troupe), size.SamplesOf(100, load.Troupe)
+		b.Rowf("%s | %s | %s | %s", size.Name(), writes.Spread(opsPerSecond), reads.Spread(opsPerSecond),
+			pair([]load.TargetSamples{*writes, *reads}, func(t *load.TargetSamples) float64 { return t.Median.BusiestCPU }))
 	}
-	b.Paragraph(strings.Join(r.CaveatsOf(shown), " "))
+	b.EmptyLine()
 	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 	return nil
 }

@@ -1,10 +1,12 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"troupe/bench/internal/load/etcd"
@@ -46,11 +48,20 @@ func readShare(w Workload) (percent int, ok bool) {
 // fillEtcd creates the keys, and returns when every member has them.
 func (t *target) fillEtcd(ctx context.Context) error {
 	return t.withEtcdClients(len(t.addrs), func(clients []*etcd.Client) error {
-		rng := rand.New(rand.NewPCG(0, 1))
-		for _, key := range t.data.paths {
-			if err := clients[0].Put(ctx, key, t.data.values.Next(rng)); err != nil {
-				return err
-			}
+		const writers = 200 // so that they share fsyncs
+		errs := make([]error, writers)
+		var filling sync.WaitGroup
+		for w := range writers {
+			filling.Go(func() {
+				rng := rand.New(rand.NewPCG(uint64(w), 1))
+				for i := w; i < len(t.data.paths) && errs[w] == nil; i += writers {
+					errs[w] = clients[0].Put(ctx, t.data.paths[i], t.data.values.Next(rng))
+				}
+			})
+		}
+		filling.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			return err
 		}
 		// Send one more put to each member, which answers only after it has applied all earlier puts.
 		for _, c := range clients {

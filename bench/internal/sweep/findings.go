@@ -36,10 +36,8 @@ func (r *Report) findings() (sentences []string) {
 }
 
 // Caveats says what, other than the ensemble's size, has decided the results.
-func (r *Report) Caveats() []string { return r.CaveatsOf(r.Comparisons()) }
-
-// CaveatsOf is like Caveats, for a page that shows only some of the comparisons.
-func (r *Report) CaveatsOf(comparisons []Comparison) (sentences []string) {
+func (r *Report) Caveats() (sentences []string) {
+	comparisons := r.Comparisons()
 	var all []entry
 	for _, c := range comparisons {
 		all = append(all, c.entries...)

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	probes    = 25
+	probes    = 50
 	blockSize = 4096
 )
 
@@ -27,7 +27,6 @@ type Limit struct {
 // Millis is one round trip plus one disk write.
 func (l Limit) Millis() float64 { return l.RoundTripMillis + l.DiskMillis }
 
-// measureLimit takes medians, since a stall of the machine would raise a mean, and so flatter every result.
 func measureLimit(ctx context.Context, roundTrip time.Duration, disks []string) (Limit, error) {
 	roundTrips, err := mesh.TimeRoundTrips(roundTrip, probes)
 	if err != nil {
@@ -41,7 +40,7 @@ func measureLimit(ctx context.Context, roundTrip time.Duration, disks []string) 
 		}
 		writes = append(writes, times...)
 	}
-	return Limit{RoundTripMillis: medianMillis(roundTrips), DiskMillis: medianMillis(writes)}, nil
+	return Limit{RoundTripMillis: fastMillis(roundTrips), DiskMillis: fastMillis(writes)}, nil
 }
 
 // timeDiskWrites times the cheapest durable write: that of a block which the file has already, so that no metadata change.
@@ -66,6 +65,7 @@ func timeDiskWrites(ctx context.Context, dir string) (times []time.Duration, err
 	return times[1:], nil // the first write allocates the block
 }
 
-func medianMillis(times []time.Duration) float64 {
-	return report.Median(report.Collect(times, func(d *time.Duration) float64 { return report.Millis(*d) }))
+// fastMillis returns the 10th percentile. A busy machine would raise the mean or the median, and so flatter every result.
+func fastMillis(times []time.Duration) float64 {
+	return report.Percentile(report.Collect(times, func(d *time.Duration) float64 { return report.Millis(*d) }), 10)
 }

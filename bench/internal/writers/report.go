@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
 	"troupe/bench/internal/load"
 	"troupe/bench/internal/report"
 )
@@ -47,6 +49,9 @@ func (r Runs) Multiple(limit Limit) report.Spread {
 	return r.spread(func(s *Sample) float64 { return s.Mean / limit.Millis() })
 }
 
+// Mean returns the mean latency.
+func (r Runs) Mean() report.Spread { return r.spread(func(s *Sample) float64 { return s.Mean }) }
+
 // P99 returns the median of the runs' p99.
 func (r Runs) P99() float64 { return r.spread(func(s *Sample) float64 { return s.P99 }).Median }
 
@@ -64,8 +69,8 @@ func (r *Report) Document() *report.Document {
 	if r.OwnDisks {
 		disks = "have a disk each"
 	}
-	b.Paragraphf("%d servers %s. %v Values have %d bytes. Median of %d interleaved runs of %v s, with the lowest and the highest.",
-		r.Settings.Servers, disks, r.Limit, r.Settings.ValueBytes, r.Settings.Rounds, r.Settings.Seconds)
+	b.Paragraphf("%d servers %s. %v Values have %d bytes. A figure is the median of %s of %v s, with the lowest and the highest.",
+		r.Settings.Servers, disks, r.Limit, r.Settings.ValueBytes, english.Plural(r.Settings.Rounds, "run", ""), r.Settings.Seconds)
 	headings := []string{"writers", "target", "mean / limit", "mean, ms", "p99, ms", "writes/s"}
 	hasMix := slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Load.isMix() })
 	if hasMix {
@@ -75,7 +80,7 @@ func (r *Report) Document() *report.Document {
 	for _, row := range r.Rows {
 		for _, t := range row.Targets {
 			median := func(metric func(*Sample) float64) string { return report.FormatNumber(t.spread(metric).Median) }
-			cells := []string{row.Load.String(), t.Target, t.Multiple(r.Limit).String(), median(func(s *Sample) float64 { return s.Mean }),
+			cells := []string{row.Load.String(), t.Target, t.Multiple(r.Limit).String(), report.FormatNumber(t.Mean().Median),
 				report.FormatNumber(t.P99()), median(func(s *Sample) float64 { return float64(s.Writes) / r.Settings.Seconds })}
 			if row.Load.isMix() {
 				cells = append(cells, median(func(s *Sample) float64 { return s.LoopingMean })+" / "+median(func(s *Sample) float64 { return s.IndependentMean }))
