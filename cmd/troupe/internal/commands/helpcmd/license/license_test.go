@@ -25,7 +25,7 @@ import (
 var update = flag.Bool("update", false, "collect the licences from the modules that are linked now")
 
 // named matches the names of licence files, and of notices that must be redistributed.
-var named = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)(\.\w+)?$`)
+var named = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-]\w+)?$`)
 
 // furtherLicences has, by module, a licence file that the search by name does not find, and the credit that goes with it.
 var furtherLicences = map[string]struct{ file, credit string }{
