@@ -37,7 +37,6 @@ type PlanResult struct {
 	Created      int           `json:"created"`
 	Overwritten  int           `json:"overwritten"`
 	Deleted      int           `json:"deleted"`
-	Conflicts    []string      `json:"conflicts,omitempty"` // those that arose after planning
 
 	plan *subtree.Plan
 }
@@ -132,7 +131,6 @@ func (f *Plan) Apply(ctx context.Context, plan *subtree.Plan, out io.Writer) err
 	const maxListed = 20
 	done, err := plan.Apply(ctx)
 	f.Result.Applied = !done.IsRefused
-	f.Result.Conflicts = done.Conflicts
 	f.Result.Deleted = done.Deleted
 	f.Result.Created = done.Created
 	f.Result.Overwritten = done.Overwritten

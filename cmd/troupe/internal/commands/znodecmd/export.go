@@ -24,6 +24,8 @@ import (
 const exportLong = `With --path: write a subtree of any running ZooKeeper-protocol server as text
 that people can review, diff and edit, with data, ACLs and znode kinds. 'troupe
 import' reads it. The text goes to standard output, or to the file given with --to.
+If --to is a directory or ends with /, each znode becomes a file there, with exactly
+its data. No file is deleted, and .git is left alone.
 
 Without --path: write the data of a stopped server as a data directory of Apache
 ZooKeeper, 3.4 or later. A ZooKeeper server that starts with it has the same
@@ -34,6 +36,7 @@ last, or export from every server and use the export with the highest zxid. Copy
 that directory to every ZooKeeper server, and give each server its own myid.`
 
 const exportExample = `  troupe export --path /app --server zoo1:2181 --to app.yaml
+  troupe export --path /app --server zoo1:2181 --to config/
 
   troupe stop zoo.cfg
   troupe export zoo.cfg --to /var/lib/zookeeper`
@@ -45,6 +48,7 @@ type exportResult struct {
 	Zxid          adminapi.Zxid `json:"zxid"` // for a subtree, at the beginning of the export
 	Sessions      int           `json:"sessions,omitempty"`
 	ChangedZnodes int           `json:"changed_meanwhile,omitempty"`
+	OtherFiles    int           `json:"other_files,omitempty"` // in the directory, without a znode
 }
 
 func newExport() *cobra.Command {
@@ -54,7 +58,7 @@ func newExport() *cobra.Command {
 	var result exportResult
 	cmd := &cobra.Command{
 		Use:     "export",
-		Short:   "Write a subtree as text, or a server's data for Apache ZooKeeper",
+		Short:   "Write a subtree as text or files, or a server's data for Apache ZooKeeper",
 		Long:    exportLong,
 		Example: exportExample,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -66,6 +70,9 @@ func newExport() *cobra.Command {
 				if output.IsJSON(cmd) && (to == "" || to == "-") {
 					return output.Usagef("--json needs --to FILE, because the exported text would share the standard output with the result")
 				}
+				if versions && isDirectory(to) {
+					return output.Usagef("--versions needs an export as text: a directory has no place for versions")
+				}
 				if err := t.Open(cmd); err != nil {
 					return err
 				}
@@ -74,6 +81,9 @@ func newExport() *cobra.Command {
 					return err
 				}
 				defer conn.Close()
+				if isDirectory(to) {
+					return result.exportDirectory(cmd.Context(), conn, path, to, cmd.OutOrStdout(), cmd.ErrOrStderr())
+				}
 				return result.exportSubtree(cmd.Context(), conn, path, to, versions, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
 			if err := output.RefuseFlags(cmd, "needs --path, the subtree to export", "server", "versions"); err != nil {
@@ -91,8 +101,8 @@ func newExport() *cobra.Command {
 		},
 	}
 	t.Bind(cmd, target.Session)
-	cmd.Flags().StringVar(&to, "to", "", "the file to write (with --path), or else the target dataDir, which must not already contain ZooKeeper data")
-	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a running ensemble as text")
+	cmd.Flags().StringVar(&to, "to", "", "the file or DIRECTORY/ to write (with --path), or else the target dataDir, which must not already contain ZooKeeper data")
+	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a running ensemble, as text or files")
 	cmd.Flags().BoolVar(&versions, "versions", false, "with --path: also write the versions of data and ACLs, which an import then preserves")
 	return output.WithJSON(cmd, &result)
 }

@@ -51,13 +51,17 @@ func (r *exportResult) exportSubtree(ctx context.Context, conn *subtree.Conn, ro
 		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.QuotePath(root))
 	}
 	*r = exportResult{File: file, Znodes: count, Zxid: adminapi.Zxid(began), ChangedZnodes: changed}
-	if changed > 0 {
-		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
-	}
+	warnOfChanges(changed, errs)
 	if !conn.DetectsContainerAndTTLNodes() {
 		fmt.Fprintln(errs, "warning: this server does not show which znodes are containers or have a TTL; they are exported as persistent")
 	}
 	return nil
+}
+
+func warnOfChanges(changed int, errs io.Writer) {
+	if changed > 0 {
+		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
+	}
 }
 
 // writeExportFile writes a file that only its owner can read, completely or not at all. A device or a pipe is written directly.

@@ -19,7 +19,9 @@ import (
 // Znode is what a file or a directory says about a znode.
 type Znode struct {
 	Path string // relative to the subtree's root, which is "."
-	Data []byte // nil only for a directory without a DataFile
+	Data []byte // from Read, nil only for a directory without a DataFile
+	// IsFile is set by Read for a file, and not for a directory.
+	IsFile bool
 }
 
 // FileError says which file cannot be mapped, and why.
@@ -92,6 +94,9 @@ func (r *reader) readDir(shown, resolved string) error {
 	if err != nil {
 		return fileError(shown, err)
 	}
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == unfinishedFile }) {
+		return fileError(path.Join(shown, unfinishedFile), errUnfinished)
+	}
 	self := Znode{Path: shown}
 	if i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return e.Name() == DataFile }); i >= 0 {
 		if self.Data, err = r.readDataFile(dir, resolved, entries[i]); err != nil {
@@ -149,7 +154,7 @@ func (r *reader) readChild(dir *os.Root, shown, resolvedDir string, e fs.DirEntr
 	if err != nil {
 		return fileError(shown, err)
 	}
-	return r.visit(Znode{Path: shown, Data: data})
+	return r.visit(Znode{Path: shown, Data: data, IsFile: true})
 }
 
 func (r *reader) readDataFile(dir *os.Root, resolvedDir string, e fs.DirEntry) ([]byte, error) {

@@ -1,7 +1,6 @@
 package subtree
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -126,7 +125,7 @@ func (a *applier) readStates(ctx context.Context, steps []*planStep) (all []stat
 			return nil, err
 		}
 		for i, live := range states {
-			all = append(all, state{code: live.code, acl: slices.Clone(live.acl), stat: live.stat, hasWantedData: bytes.Equal(live.data, steps[i].Data)})
+			all = append(all, state{code: live.code, acl: slices.Clone(live.acl), stat: live.stat, hasWantedData: steps[i].hasData(live.data)})
 		}
 	}
 	return all, nil

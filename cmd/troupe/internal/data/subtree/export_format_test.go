@@ -100,7 +100,7 @@ func TestRead_ErrorHasLineNumber(t *testing.T) {
 		good + "b:\n":                             `line 3: "b" is not a valid path`,
 		good + good:                               "line 3: /a is already defined in line 1",
 		good + "/zookeeper/quota:\n":              "line 3: /zookeeper/quota is reserved for the server",
-		good + "/b:\n  data: x\n":                 "line 3: /b has an empty acl",
+		good + "/b:\n  acl: []\n":                 "line 3: /b has an empty acl",
 		good + "  date: x\n":                      `line 3: unknown field "date"`,
 		good + "  data: {\"a\": 1}\n":             "line 3: the field data must be a string",
 		good + "  data: a\n  data: b\n":           "line 4: data is given twice",

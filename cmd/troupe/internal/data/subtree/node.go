@@ -12,6 +12,7 @@
 package subtree
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -41,7 +42,13 @@ type Node struct {
 	// IsBareDirectory means that the source says nothing about the data. Those of an existing znode stay, unless Options.Prune is set.
 	IsBareDirectory bool
 
+	isFile      bool
 	inheritsACL bool // the source has no ACL, so ACL is empty, or planning has derived it from the parent's
+}
+
+// hasData reports whether a znode's data are the node's. Null data pass for empty data, but they would turn a file into a directory.
+func (n *Node) hasData(live []byte) bool {
+	return bytes.Equal(live, n.Data) && (live != nil || !n.isFile)
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }

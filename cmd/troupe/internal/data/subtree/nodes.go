@@ -39,6 +39,16 @@ func commonRoot(root, path string) string {
 	return root
 }
 
+// Root returns the deepest common ancestor of the nodes, and whether it is one of them.
+func (ns Nodes) Root() (path string, isListed bool) {
+	for n := range ns.all {
+		if !n.IsAboveSubtree {
+			return ns.root, n.Path == ns.root
+		}
+	}
+	return ns.root, false
+}
+
 // MovedTo returns the nodes with their deepest common ancestor replaced by another path.
 func (ns Nodes) MovedTo(root string) Nodes {
 	return Nodes{root: root, spool: ns.spool, all: func(yield func(*Node) bool) {

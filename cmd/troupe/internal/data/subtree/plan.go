@@ -1,7 +1,6 @@
 package subtree
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -296,7 +295,7 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 	comparesData := !n.IsBareDirectory || p.opts.Prune
 	aclChanges := p.finalACLChanges.count
 	if !n.IsAboveSubtree {
-		p.planContent(n, live, comparesData && !bytes.Equal(live.data, n.Data), !n.inheritsACL && !staged && !sameACL(live.acl, n.ACL))
+		p.planContent(n, live, comparesData && !n.hasData(live.data), !n.inheritsACL && !staged && !sameACL(live.acl, n.ACL))
 	}
 	approved, isFirstPlan := p.approved, p.opts.Approved == nil
 	switch {
@@ -335,6 +334,8 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	switch {
 	case dataDiffer && n.IsBareDirectory:
 		what = append(what, fmt.Sprintf("data (%d bytes now, and the directory has no %s)", len(live.data), dirtree.DataFile))
+	case dataDiffer && len(live.data)+len(n.Data) == 0:
+		what = append(what, "data (null now, an empty file wanted)")
 	case dataDiffer:
 		what = append(what, fmt.Sprintf("data (%d bytes now, %d wanted)", len(live.data), len(n.Data)))
 	}

@@ -32,21 +32,26 @@ const maxEagerCost = 16 << 10
 
 type walker struct {
 	*Conn
-	skip     func(path string) bool
-	deferred []*treewalk.Entry[*visitedZnode]
+	skip         func(parent, name string) bool
+	allowsMasked bool // the ACLs are not copied, so they need not have their password hashes
+	deferred     []*treewalk.Entry[*visitedZnode]
 }
 
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
 // for which the optional skip returns true. It fails if a znode or its ACL cannot be read. The result is not a
 // consistent snapshot: it may contain concurrent writes.
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
-	if c.isSystemPath(root) {
+	w := &walker{Conn: c, skip: func(parent, name string) bool { return skip != nil && skip(ChildPath(parent, name)) }}
+	return w.walk(ctx, root, visit)
+}
+
+func (w *walker) walk(ctx context.Context, root string, visit func(Node, wire.Stat) error) error {
+	if w.isSystemPath(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
-	if err := c.checkGrant(ctx, root, grants.Read); err != nil {
+	if err := w.checkGrant(ctx, root, grants.Read); err != nil {
 		return err
 	}
-	w := &walker{Conn: c, skip: skip}
 	read := func(batch []*treewalk.Entry[*visitedZnode]) error { return w.readAhead(ctx, batch) }
 	return treewalk.Walk(&treewalk.Entry[*visitedZnode]{Path: root}, readBatch, read, func(e *treewalk.Entry[*visitedZnode]) error {
 		if e.Value.deferred {
@@ -157,7 +162,7 @@ func (w *walker) take(e *treewalk.Entry[*visitedZnode], r reply) error {
 	switch body := r.body.(type) {
 	case *wire.ACLReply:
 		n.ACL, n.stat = body.ACL, body.Stat
-		if slices.ContainsFunc(n.ACL, isPasswordMasked) {
+		if !w.allowsMasked && slices.ContainsFunc(n.ACL, isPasswordMasked) {
 			r.code = wire.NoAuth
 		}
 	case *wire.NodeKindReply:
@@ -172,7 +177,7 @@ func (w *walker) take(e *treewalk.Entry[*visitedZnode], r reply) error {
 		slices.Sort(body.Names)
 		n.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
 		for _, name := range body.Names {
-			if path := ChildPath(e.Path, name); !n.deleted && !w.isSystemPath(path) && (w.skip == nil || !w.skip(path)) {
+			if !n.deleted && !w.isSystemPath(ChildPath(e.Path, name)) && !w.skip(e.Path, name) {
 				e.AddChild(name)
 			}
 		}
