@@ -137,7 +137,7 @@ func TestMirror_RefusesTargetsThatAreNotRegularFiles(t *testing.T) {
 	server, dir := serverWithConfig(t), t.TempDir()
 	fifo, link := filepath.Join(dir, "fifo"), filepath.Join(dir, "link")
 	require.NoError(t, errors.Join(syscall.Mkfifo(fifo, 0o600), os.Symlink("/dev/stdout", link)))
-	for _, target := range []string{"/dev/stdout", "/dev/fd/3", "/proc/self/fd/1", link, fifo, dir} {
+	for _, target := range []string{"/dev/stdout", "/dev/fd/3", "/proc/self/fd/1", link, fifo} {
 		log := fileWith(t, "earlier lines\n")
 		start(t, exec.Command("sh", "-c", `exec "$@" >>"$0" 3>>"$0"`, log,
 			servertest.TroupeBinary(t), "mirror", "--server", server, "--once", "/config", target)).expectExit(1, "is not a regular file")

@@ -20,6 +20,8 @@ const posixACL = "system.posix_acl_access"
 // contentAttributes are computed by the kernel from a file's content, so they would be wrong on another file.
 var contentAttributes = []string{"security.ima", "security.evm"}
 
+const lostHardLinks = "its other hard links"
+
 // losses is what a file would lose by being replaced.
 type losses struct {
 	what         []string // as in "its owner"
@@ -46,7 +48,7 @@ func copyAttributes(replacement, original *os.File) (lost losses, err error) {
 	}
 	stat := previous.Sys().(*syscall.Stat_t)
 	if stat.Nlink > 1 {
-		lost.add("its other hard links", false)
+		lost.add(lostHardLinks, false)
 	}
 	_, hasACL := wanted[posixACL]
 	mode := previous.Mode()

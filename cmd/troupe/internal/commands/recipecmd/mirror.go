@@ -2,6 +2,7 @@ package recipecmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,14 +19,17 @@ import (
 
 	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/internal/cmdutil/output"
+	"troupe/cmd/troupe/internal/data/atomicdir"
+	"troupe/cmd/troupe/internal/data/livetree"
 	"troupe/cmd/troupe/internal/wrapped"
 	"troupe/wire/recipe"
 )
 
-const mirrorHelp = `Keep a file equal to a znode's value, or to the list of a service's instances, and
-run a reload command after each change.
+const mirrorHelp = `Keep a file equal to a znode's value or to the list of a service's instances, or a
+directory equal to a subtree, and run a reload command after each change.
 
   troupe mirror /config/app app.conf -- systemctl reload app
+  troupe mirror /config/web conf.d/ -- nginx -s reload
   troupe mirror --check 'jq . "$1"' /config/app app.json
   troupe mirror --instances /services/web web.txt
   troupe mirror --instances --min-instances 1 --template 'server {{.Data}};' \
@@ -44,6 +48,12 @@ During an outage, while the znode does not exist, and while --check rejects the 
 content, the file stays as it is; with --once, the exit status is then 1. A reload
 command that fails is run again, also after a restart of this command. If the servers
 have older data than this command has seen, it leaves the file, and exits with status 1.
+
+A FILE that is a directory, or ends with a slash, gets the subtree, as from 'troupe
+export'. It shows only states that the subtree has had, and all its files change at
+once: as in a Kubernetes volume, its entries are links into ..data. It stays as it is
+while it has a file that no mirror wrote, or while a znode is unreadable. --check gets
+a directory, and the rest applies as to a file.
 
 With --instances the file has one sorted line for each child of PATH: the child's data,
 or its name if it has no data. --template sets the line, as a Go template with the
@@ -76,20 +86,40 @@ type mirrorCommand struct {
 	mode          fileMode
 	reloadTimeout duration
 
-	path     string
-	template *template.Template
-	file     mirroredFile
+	path        string
+	destination string // the file or the directory
+	template    *template.Template
+	commands    *mirrorCommands
+	mirrored    mirrored
+	subtree     *livetree.Follower // nil unless the destination is a directory
 
 	// Only watch uses these.
-	pathSeen bool            // the path of the instances has existed
-	leftOut  map[string]bool // the warnings about instances that the latest list leaves out
+	pathSeen   bool            // the path of the instances has existed
+	leftOut    map[string]bool // the warnings about instances that the latest list leaves out
+	lastTree   *atomicdir.Tree
+	treeNumber int
+}
+
+// mirrored is the file or the directory that a mirror keeps.
+type mirrored interface {
+	// write gives it a content, unless it has that content already, or the check command rejects it.
+	write(context.Context, fileUpdate) error
+	// hold is called in place of write while the content is unknown.
+	hold()
+	// tidy does what can wait until after the reload.
+	tidy(context.Context) error
+	hasContent() bool
+	// reloadMarker returns the path of a file that exists from before a change until its reload has succeeded, so that a
+	// crash in between does not lose the reload.
+	reloadMarker() string
+	close()
 }
 
 func newMirror() *cobra.Command {
 	m := mirrorCommand{reloadTimeout: duration(time.Minute)}
 	cmd := &cobra.Command{
-		Use:     "mirror [flags] PATH FILE [-- RELOAD-COMMAND [ARG...]]",
-		Short:   "Keep a file equal to a znode, or to a list of instances",
+		Use:     "mirror [flags] PATH FILE|DIR/ [-- RELOAD-COMMAND [ARG...]]",
+		Short:   "Keep a file or a directory equal to znodes, or to a list of instances",
 		Long:    mirrorHelp,
 		Example: "  troupe mirror /config/app app.conf -- systemctl reload app",
 		RunE:    m.run,
@@ -98,8 +128,8 @@ func newMirror() *cobra.Command {
 	flags.BoolVar(&m.instances, "instances", false, "write the instances that are registered below PATH")
 	flags.StringVar(&m.templateText, "template", "{{or .Data .Name}}", "the line of an instance")
 	flags.IntVar(&m.minInstances, "min-instances", 0, "keep the last list while there are fewer instances than this")
-	flags.StringVar(&m.check, "check", "", `a shell command that tests the new content in the file "$1"; if it fails, FILE stays as it is`)
-	flags.Var(&m.mode, "mode", "the file's permissions in octal, as in 0644")
+	flags.StringVar(&m.check, "check", "", `a shell command that tests the new content in "$1"; if it fails, FILE stays as it is`)
+	flags.Var(&m.mode, "mode", "the permissions of the files in octal, as in 0644")
 	flags.BoolVar(&m.once, "once", false, "exit when the file is current; --connect-timeout is then 10s by default")
 	flags.Var(&m.reloadTimeout, "reload-timeout", "kill a check or reload command that takes longer; 0 sets no limit")
 	m.bind(cmd, 0)
@@ -109,7 +139,7 @@ func newMirror() *cobra.Command {
 func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	own, reload := splitAtDash(cmd, args)
 	if len(own) != 2 {
-		return output.Usagef("want a path, a file, and optionally two dashes and a reload command, as in: %s", strings.TrimSpace(cmd.Example))
+		return output.Usagef("want a path, a file or a directory, and optionally two dashes and a reload command, as in: %s", strings.TrimSpace(cmd.Example))
 	}
 	m.path, err = znodePath(own[0])
 	if err != nil {
@@ -144,22 +174,35 @@ func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	if m.once && !cmd.Flags().Changed("connect-timeout") {
 		m.connectTimeout = duration(10 * time.Second)
 	}
-	m.file = mirroredFile{path: own[1], check: m.check, reload: reload, commandTimeout: time.Duration(m.reloadTimeout), mode: fs.FileMode(m.mode),
+	m.destination = own[1]
+	m.commands = &mirrorCommands{path: m.destination, check: m.check, reload: reload, commandTimeout: time.Duration(m.reloadTimeout),
 		stdout: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(), notef: func(format string, args ...any) { notef(cmd, format, args...) }}
-	if err := m.file.openAtStart(); err != nil {
+	m.need = grantNeed{path: m.path, rights: grants.Read}
+	if namesDirectory(m.destination) && !m.instances {
+		return m.prepareDirectory(cmd)
+	}
+	return m.prepareFile(cmd)
+}
+
+func (m *mirrorCommand) prepareFile(cmd *cobra.Command) error {
+	file := &mirroredFile{path: m.destination, commands: m.commands, notef: m.commands.notef, mode: fs.FileMode(m.mode)}
+	m.mirrored = file
+	if err := file.openAtStart(); err != nil {
 		return err
 	}
-	m.need = grantNeed{path: m.path, rights: grants.Read}
 	if err := m.resolve(cmd); err != nil {
 		return err
 	}
-	m.file.isPrivate = m.hasCredentials()
+	file.isPrivate = m.hasCredentials()
 	return nil
 }
 
 func (m *mirrorCommand) run(cmd *cobra.Command, args []string) error {
-	defer m.file.close()
-	if err := m.prepare(cmd, args); err != nil {
+	err := m.prepare(cmd, args)
+	if m.mirrored != nil {
+		defer m.mirrored.close()
+	}
+	if err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), wrapped.CatchableSignals(wrapped.StopSignals...)...)
@@ -205,14 +248,14 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 		if errors.Is(err, recipe.ErrOlderData) {
 			return err
 		}
-		if err == nil && m.file.hasContent() {
+		if err == nil && m.mirrored.hasContent() {
 			err = latest.errIfFilled
 			quietUntil = time.Time{}
 		}
 		if err == nil {
-			err = m.file.write(ctx, latest.content)
+			err = m.mirrored.write(ctx, latest)
 		} else {
-			_, _ = m.file.open() // to follow the file's attributes; the next write reports a failure
+			m.mirrored.hold()
 		}
 		if first := rechecks == nil; first && err != nil && !dependsOnZnodes(err) {
 			return err
@@ -227,8 +270,11 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 		// written may be incomplete.
 		var reloadErr error
 		if err == nil || dependsOnZnodes(err) {
-			reloadErr = m.file.reloadIfChanged(ctx)
+			reloadErr = m.commands.reloadIfChanged(ctx, m.mirrored.reloadMarker())
 			err = errors.Join(err, reloadErr)
+		}
+		if !m.once && ctx.Err() == nil {
+			err = cmp.Or(err, m.mirrored.tidy(ctx))
 		}
 		switch {
 		case m.once:
@@ -240,7 +286,7 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 			return context.Cause(ctx)
 		case err == nil && reported.failure != "":
 			reported.failure = ""
-			notef(cmd, "%s is current again", m.file.path)
+			notef(cmd, "%s is current again", m.destination)
 		case err == nil:
 		case err.Error() != reported.failure, !bytes.Equal(latest.content, reported.content):
 			reported.failure, reported.content = err.Error(), latest.content
@@ -254,7 +300,7 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 // dependsOnZnodes reports whether the file was left as it is for a reason that the next change of the znodes may remove.
 func dependsOnZnodes(err error) bool {
 	return errors.Is(err, errNoZnode) || errors.Is(err, errTooFewInstances) || errors.Is(err, errUnreadableInstances) ||
-		errors.Is(err, errRejected) || errors.Is(err, errContested)
+		errors.Is(err, errRejected) || errors.Is(err, errContested) || errors.Is(err, livetree.ErrUnsettled)
 }
 
 // watch sends updates until ctx ends. An update replaces one that has not been received, so a slow reload builds no backlog.

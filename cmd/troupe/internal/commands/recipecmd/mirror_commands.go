@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"troupe/cmd/troupe/internal/wrapped"
+	"troupe/persistence/durable"
 )
 
 const (
@@ -25,6 +27,19 @@ const (
 
 // errRejected reports that the check command has failed.
 var errRejected = errors.New("the check command has rejected the new content")
+
+// mirrorCommands are the check and the reload command of a mirror.
+type mirrorCommands struct {
+	path           string   // of the file or the directory, for messages
+	check          string   // a shell command; "" if there is none
+	reload         []string // empty if there is no reload command
+	commandTimeout time.Duration
+	stdout, stderr io.Writer
+	notef          func(format string, args ...any)
+
+	rejected     rejection
+	failedReload commandFailure
+}
 
 // commandFailure is the latest failure of the check or the reload command. The command is run again, because the cause may be
 // temporary, such as a host name that does not resolve yet.
@@ -53,74 +68,74 @@ func (r *rejection) concerns(content []byte) bool {
 	return r.err != nil && bytes.Equal(r.content, content)
 }
 
-// runCheck runs the check command, if there is one, on a temporary file that has the given content.
-func (f *mirroredFile) runCheck(ctx context.Context, candidate string, content []byte) error {
-	if f.check == "" {
+// runCheck runs the check command, if there is one, on a temporary file or directory that has the given content.
+func (c *mirrorCommands) runCheck(ctx context.Context, candidate string, content []byte) error {
+	if c.check == "" {
 		return nil
 	}
 	candidate, err := filepath.Abs(candidate) // nginx, for one, resolves a relative path against another directory
 	if err != nil {
 		return err
 	}
-	if !f.rejected.concerns(content) {
-		f.rejected = rejection{content: content}
+	if !c.rejected.concerns(content) {
+		c.rejected = rejection{content: content}
 	}
-	err = f.runCommand(ctx, f.rejected.err != nil, "/bin/sh", "-c", f.check, "check", candidate)
+	err = c.runCommand(ctx, c.rejected.err != nil, "/bin/sh", "-c", c.check, "check", candidate)
 	switch {
 	case err == nil:
-		f.rejected = rejection{}
+		c.rejected = rejection{}
 		return nil
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case len(content) == 0:
 		err = fmt.Errorf("it is empty; %w", err)
 	}
-	return f.rejected.record(fmt.Errorf("%w (%w), so %s is left as it is", errRejected, err, f.path))
+	return c.rejected.record(fmt.Errorf("%w (%w), so %s is left as it is", errRejected, err, c.path))
 }
 
-// reloadMarker returns the path of a file that exists from before a change until its reload has succeeded, so that a crash
-// in between does not lose the reload.
-func (f *mirroredFile) reloadMarker() string {
-	dir, name := filepath.Split(f.target())
-	return filepath.Join(dir, "."+name+".reload-pending")
+// announceChange creates the marker of a pending reload, if there is a reload command.
+func (c *mirrorCommands) announceChange(marker string) error {
+	if len(c.reload) == 0 {
+		return nil
+	}
+	return durable.Replace(marker, 0o644, durable.Content(nil))
 }
 
 // reloadIfChanged runs the reload command, if the file has changed since that command last succeeded.
-func (f *mirroredFile) reloadIfChanged(ctx context.Context) error {
-	marker := f.reloadMarker()
-	if _, err := os.Stat(marker); len(f.reload) == 0 || errors.Is(err, fs.ErrNotExist) {
+func (c *mirrorCommands) reloadIfChanged(ctx context.Context, marker string) error {
+	if _, err := os.Stat(marker); len(c.reload) == 0 || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if f.failedReload.isPausing() {
-		return f.failedReload.err
+	if c.failedReload.isPausing() {
+		return c.failedReload.err
 	}
-	if err := f.runReload(ctx); err != nil {
+	if err := c.runReload(ctx); err != nil {
 		advice := ""
-		if f.check == "" && ctx.Err() == nil {
+		if c.check == "" && ctx.Err() == nil {
 			advice = ", which --check can test beforehand"
 		}
-		return f.failedReload.record(fmt.Errorf("the reload command %s has failed: %w; %s has the new content%s", f.reload[0], err, f.path, advice))
+		return c.failedReload.record(fmt.Errorf("the reload command %s has failed: %w; %s has the new content%s", c.reload[0], err, c.path, advice))
 	}
 	if err := os.Remove(marker); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return f.failedReload.record(err)
+		return c.failedReload.record(err)
 	}
-	f.failedReload = commandFailure{}
+	c.failedReload = commandFailure{}
 	return nil
 }
 
 // runReload runs the reload command. If ctx ends, the command has reloadGrace to finish, because killing it halfway may
 // leave the service stopped. Another signal ends that wait.
-func (f *mirroredFile) runReload(ctx context.Context) error {
+func (c *mirrorCommands) runReload(ctx context.Context) error {
 	reloadCtx, kill := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer kill(nil)
 	done := make(chan error, 1)
-	go func() { done <- f.runCommand(reloadCtx, f.failedReload.err != nil, f.reload...) }()
+	go func() { done <- c.runCommand(reloadCtx, c.failedReload.err != nil, c.reload...) }()
 	select {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
 	}
-	f.notef("waiting up to %v for the reload command to finish", reloadGrace)
+	c.notef("waiting up to %v for the reload command to finish", reloadGrace)
 	limit := time.After(reloadGrace)
 	// A signal to both a process and its group, as timeout(1) sends it, is one request.
 	listenAfter := time.After(time.Second)
@@ -142,16 +157,16 @@ func (f *mirroredFile) runReload(ctx context.Context) error {
 
 // runCommand runs the check or the reload command. It is not supervised like that of a lock, because it may start a daemon
 // that has to outlive it. The output of a retry is discarded, because the first attempt has shown it.
-func (f *mirroredFile) runCommand(ctx context.Context, isRetry bool, args ...string) error {
-	if f.commandTimeout > 0 {
+func (c *mirrorCommands) runCommand(ctx context.Context, isRetry bool, args ...string) error {
+	if c.commandTimeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, f.commandTimeout, fmt.Errorf("killed after %v", f.commandTimeout))
+		ctx, cancel = context.WithTimeoutCause(ctx, c.commandTimeout, fmt.Errorf("killed after %v", c.commandTimeout))
 		defer cancel()
 	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	if !isRetry {
-		cmd.Stdout = f.stdout
-		cmd.Stderr = f.stderr
+		cmd.Stdout = c.stdout
+		cmd.Stderr = c.stderr
 	}
 	// In a session of its own the command has no terminal, so a prompt fails at once. In a background process group, the
 	// prompt would suspend the command until its timeout.

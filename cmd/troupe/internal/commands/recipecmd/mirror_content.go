@@ -8,11 +8,13 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/internal/data/atomicdir"
 	"troupe/wire"
 	"troupe/wire/recipe"
 )
@@ -26,8 +28,9 @@ var (
 
 // fileUpdate is the content that the file should have, or why it is unknown.
 type fileUpdate struct {
-	content []byte
-	warning string // why the content is empty, if that has to be reported
+	content []byte          // for a directory, a number that differs for each new tree
+	tree    *atomicdir.Tree // only for a directory
+	warning string          // why the content is empty or incomplete, if that has to be reported
 	err     error
 	// errIfFilled is the error to use if the file is not empty, for a content that must not replace another.
 	errIfFilled error
@@ -35,6 +38,9 @@ type fileUpdate struct {
 
 // updates yields the content that the file should have, at once and after each change.
 func (m *mirrorCommand) updates(ctx context.Context, cmd *cobra.Command, client *recipe.Client) iter.Seq[fileUpdate] {
+	if m.subtree != nil {
+		return m.treeUpdates(ctx, client)
+	}
 	return func(yield func(fileUpdate) bool) {
 		if m.instances {
 			for service, err := range client.WatchService(ctx, m.path) {
@@ -51,7 +57,7 @@ func (m *mirrorCommand) updates(ctx context.Context, cmd *cobra.Command, client 
 		for value, err := range client.WatchValue(ctx, m.path) {
 			update := fileUpdate{err: err}
 			if err == nil {
-				update = m.valueUpdate(value)
+				update = m.valueUpdate(ctx, client, value)
 			}
 			if !yield(update) {
 				return
@@ -61,17 +67,32 @@ func (m *mirrorCommand) updates(ctx context.Context, cmd *cobra.Command, client 
 }
 
 func (m *mirrorCommand) keepFile(reason error) fileUpdate {
-	return fileUpdate{err: fmt.Errorf("%s: %w, so %s is left as it is", m.path, reason, m.file.path)}
+	return fileUpdate{err: fmt.Errorf("%s: %w, so %s is left as it is", m.path, reason, m.destination)}
 }
 
-func (m *mirrorCommand) valueUpdate(value recipe.Value) fileUpdate {
+func (m *mirrorCommand) valueUpdate(ctx context.Context, client *recipe.Client, value recipe.Value) fileUpdate {
 	switch {
 	case !value.Exists:
 		return m.keepFile(errNoZnode)
-	case len(value.Data) == 0 && m.file.hasContent():
-		return fileUpdate{warning: fmt.Sprintf("%s has no data, so %s is now empty", m.path, m.file.path)}
+	case len(value.Data) == 0 && m.mirrored.hasContent():
+		return fileUpdate{warning: fmt.Sprintf("%s has no data, so %s is now empty", m.path, m.destination)}
+	case len(value.Data) == 0 && hasChildren(ctx, client, m.path):
+		return fileUpdate{warning: fmt.Sprintf("%s has children but no data, so the file %s is empty; for a directory, delete it and pass %s/",
+			m.path, m.destination, m.destination)}
 	}
 	return fileUpdate{content: value.Data}
+}
+
+// hasChildren is only for advice, so it reports false if the answer is slow.
+func hasChildren(ctx context.Context, client *recipe.Client, path string) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	conn, err := client.Conn(ctx)
+	if err != nil {
+		return false
+	}
+	stat, err := conn.Exists(ctx, path, false)
+	return err == nil && stat.NumChildren > 0
 }
 
 // listUpdate takes a missing path for an empty list only if the path has existed: the servers delete it after its last
@@ -84,7 +105,7 @@ func (m *mirrorCommand) listUpdate(cmd *cobra.Command, service recipe.Service) f
 	case !m.pathSeen && tooFew:
 		return m.keepFile(errNoZnode)
 	case !m.pathSeen:
-		return fileUpdate{warning: fmt.Sprintf("%s does not exist, so the list in %s is empty", m.path, m.file.path),
+		return fileUpdate{warning: fmt.Sprintf("%s does not exist, so the list in %s is empty", m.path, m.destination),
 			errIfFilled: m.keepFile(errNoZnode).err}
 	case len(service.Unreadable) > 0 && (m.once || len(lines) == 0):
 		return m.keepFile(errUnreadableInstances)
@@ -94,7 +115,7 @@ func (m *mirrorCommand) listUpdate(cmd *cobra.Command, service recipe.Service) f
 		return m.keepFile(fmt.Errorf("%w (%d, and --min-instances is %d)", errTooFewInstances, len(lines), m.minInstances))
 	case len(lines) == 0:
 		return fileUpdate{warning: fmt.Sprintf("%s has no instances, so the list in %s is empty; --min-instances 1 would keep the last list",
-			m.path, m.file.path)}
+			m.path, m.destination)}
 	}
 	return fileUpdate{content: []byte(strings.Join(lines, ""))}
 }

@@ -19,24 +19,19 @@ import (
 	"troupe/persistence/durable"
 )
 
-// mirroredFile is the file of the mirror command, with its check and reload commands.
+// mirroredFile is the file of the mirror command.
 type mirroredFile struct {
-	path           string
-	check          string   // a shell command; "" if there is none
-	reload         []string // empty if there is no reload command
-	commandTimeout time.Duration
-	stdout, stderr io.Writer // of those commands
-	notef          func(format string, args ...any)
-	mode           fs.FileMode // 0 to keep that of an existing file
-	isPrivate      bool        // without a mode, a new file is readable only by its owner
+	path      string
+	commands  *mirrorCommands
+	notef     func(format string, args ...any)
+	mode      fs.FileMode // 0 to keep that of an existing file
+	isPrivate bool        // without a mode, a new file is readable only by its owner
 
 	// latest is the file that was last seen at the path, or nil. It stays open, so that its attributes can be read after
 	// it was deleted.
-	latest       *os.File
-	drift        drift
-	rejected     rejection
-	failedReload commandFailure
-	notedWrite   string // the last note on how the file is written
+	latest     *os.File
+	drift      drift
+	notedWrite string // the last note on how the file is written
 }
 
 // The modes of access(2).
@@ -105,6 +100,17 @@ func (f *mirroredFile) explainBindMount(err error) error {
 	return fmt.Errorf("%w; %s is bind-mounted: mount a writable directory that contains the file instead", err, f.path)
 }
 
+func (f *mirroredFile) reloadMarker() string {
+	dir, name := filepath.Split(f.target())
+	return filepath.Join(dir, "."+name+".reload-pending")
+}
+
+// hold follows the file's attributes. The next write reports a failure.
+func (f *mirroredFile) hold() { _, _ = f.open() }
+
+// tidy has nothing to do, because each write removes its temporary file.
+func (f *mirroredFile) tidy(context.Context) error { return nil }
+
 // hasContent reports whether the file exists, and is not empty.
 func (f *mirroredFile) hasContent() bool {
 	info, err := os.Stat(f.path)
@@ -135,7 +141,8 @@ func (f *mirroredFile) close() {
 }
 
 // write gives the file a content, unless it has that content already, or the check command rejects it.
-func (f *mirroredFile) write(ctx context.Context, content []byte) error {
+func (f *mirroredFile) write(ctx context.Context, update fileUpdate) error {
+	content := update.content
 	before := permissionsOf(f.latest)
 	exists, err := f.open()
 	var current []byte
@@ -156,11 +163,11 @@ func (f *mirroredFile) write(ctx context.Context, content []byte) error {
 	f.drift.observe(exists, current, time.Now())
 	switch {
 	case exists && bytes.Equal(current, content):
-		f.rejected = rejection{}
+		f.commands.rejected = rejection{}
 		f.drift.setCurrent(content, time.Now())
 		return nil
-	case f.rejected.concerns(content) && f.rejected.isPausing():
-		return f.rejected.err
+	case f.commands.rejected.concerns(content) && f.commands.rejected.isPausing():
+		return f.commands.rejected.err
 	case f.drift.delays(content, time.Now()):
 		return fmt.Errorf("%w, perhaps the reload command or a second mirror, so %s is left as it is for %v", errContested, f.path, f.drift.pause)
 	}
@@ -177,7 +184,7 @@ func (f *mirroredFile) write(ctx context.Context, content []byte) error {
 		f.notef("%s was changed by another program, and that change is undone; change the znode instead", f.path)
 	}
 	f.drift.setCurrent(content, time.Now())
-	f.failedReload = commandFailure{}
+	f.commands.failedReload = commandFailure{}
 	_, err = f.open()
 	return err
 }
@@ -211,7 +218,7 @@ func (f *mirroredFile) replace(ctx context.Context, content []byte, wasDeleted b
 	if err := errors.Join(err, candidate.Sync(), candidate.Close()); err != nil {
 		return fmt.Errorf("cannot write %s: %w", f.path, err)
 	}
-	if err := f.runCheck(ctx, candidate.Name(), content); err != nil {
+	if err := f.commands.runCheck(ctx, candidate.Name(), content); err != nil {
 		return err
 	}
 	inPlace := false
@@ -230,7 +237,7 @@ func (f *mirroredFile) replace(ctx context.Context, content []byte, wasDeleted b
 func (f *mirroredFile) candidatePath(target string) string {
 	const maxSuffix = 200 // bytes, within the usual limit of 255 for a name
 	name := candidatePrefix()
-	if f.check != "" {
+	if f.commands.check != "" {
 		suffix := filepath.Base(f.path)
 		if filepath.Ext(suffix) == "" {
 			suffix = filepath.Base(target)
@@ -264,10 +271,8 @@ func (f *mirroredFile) needsOverwrite(target string, lost losses) (bool, error) 
 
 // commit gives the target the checked content of a candidate.
 func (f *mirroredFile) commit(candidate, target string, content []byte, inPlace bool) error {
-	if len(f.reload) > 0 {
-		if err := durable.Replace(f.reloadMarker(), 0o644, durable.Content(nil)); err != nil {
-			return err
-		}
+	if err := f.commands.announceChange(f.reloadMarker()); err != nil {
+		return err
 	}
 	var err error
 	if inPlace {
