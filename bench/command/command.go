@@ -89,7 +89,7 @@ type output struct {
 func (out *output) bind(cmd *cobra.Command, o *runner.Options) {
 	fs := cmd.Flags()
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
-	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
+	fs.Var((*program)(&o.Binary), "binary", "the troupe binary to measure; this one if empty")
 	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.BoolVar(&out.keep, "keep", false, "do not remove the servers' directory, which has their logs")

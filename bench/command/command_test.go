@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -125,5 +127,17 @@ func TestInterrupted_KeepsTheRemedyForLeftovers(t *testing.T) {
 	err := interrupted(errors.Join(context.Canceled, &load.LeftoverError{Root: "/bench-1", Remedy: "with: this", Cause: io.EOF}))
 	if !strings.Contains(err.Error(), "Delete it with: this") {
 		t.Errorf("got %q, want the remedy", err)
+	}
+}
+
+func TestBinaryFlag_ResolvesARelativePath(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	if err := os.WriteFile("troupe", nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	flag := New(nil).Flags().Lookup("binary").Value
+	if err := flag.Set("./troupe"); err != nil || flag.String() != filepath.Join(dir, "troupe") {
+		t.Errorf("--binary ./troupe is %q (%v), want the file in %s", flag, err, dir)
 	}
 }

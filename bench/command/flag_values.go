@@ -2,6 +2,8 @@ package command
 
 import (
 	"errors"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -32,6 +34,24 @@ func (b *byteSize) Set(text string) error {
 	}
 	*b = byteSize(n)
 	return nil
+}
+
+// program is a flag that names a binary. It holds an absolute path, because a server runs in a directory of its own.
+type program string
+
+func (p *program) Type() string { return "string" }
+
+func (p *program) String() string { return string(*p) }
+
+func (p *program) Set(name string) (err error) {
+	if name != "" {
+		if name, err = exec.LookPath(name); err != nil {
+			return err
+		}
+		name, err = filepath.Abs(name)
+	}
+	*p = program(name)
+	return err
 }
 
 // fixedWarmup is a flag that replaces the automatic warm-up.

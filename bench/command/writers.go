@@ -61,7 +61,7 @@ func newWriters() *cobra.Command {
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each row on each target")
 	fs.Float64Var(&length, "seconds", o.Duration.Seconds(), "length of a run")
 	fs.Float64Var(&warm, "warm", o.Warmup.Seconds(), "seconds of warm-up for each ensemble of ZooKeeper; Troupe gets at most 0.5")
-	fs.StringVar(&o.OtherBinary, "other-binary", "", "a second troupe binary to measure in the same run, as the target \"other\"")
+	fs.Var((*program)(&o.OtherBinary), "other-binary", "a second troupe binary to measure in the same run, as the target \"other\"")
 	out.bind(cmd, &o.Options)
 	return cmd
 }
