@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -31,7 +30,10 @@ func (d *Dir) Replace(ctx context.Context, want *Tree, approve func(candidate st
 			return err
 		}
 	}
-	if err := errors.Join(d.blocker, d.inspectDirs(d.current)); err != nil {
+	if err := d.inspectDirs(d.current); err != nil {
+		return err
+	}
+	if err := d.removeExpired(); err != nil { // generations that cannot be removed must not pile up
 		return err
 	}
 	g, err := d.build(ctx, want)
@@ -82,8 +84,20 @@ func (d *Dir) commit(g *generation) error {
 	if previous == nil {
 		previous = newGeneration("")
 	}
+	// What takes time comes first, so that links dangle only briefly.
+	var obsolete, atTop []string
+	for name := range previous.tree.Entries {
+		if !g.tree.has(name) {
+			obsolete = append(obsolete, name)
+		}
+	}
+	for name := range g.tree.Entries {
+		if isAtTop(name) && (!previous.tree.has(name) || previous.altered[name]) {
+			atTop = append(atTop, name)
+		}
+	}
 	d.topStamp.isSettled = false
-	err := d.addLinks(g.tree, previous)
+	err := d.addLinks(atTop, previous)
 	if err == nil {
 		err = failure("replace", filepath.Join(d.path, currentLink), d.replaceLink(currentLink, path.Join(storeName, g.name)))
 	}
@@ -98,28 +112,28 @@ func (d *Dir) commit(g *generation) error {
 	d.current = g
 	d.linkIsLost = false
 	d.noSpare = false
-	maps.DeleteFunc(d.seen, func(name string, _ stamp) bool { return !g.tree.has(name) })
-	for name := range previous.tree.Entries {
-		if isAtTop(name) && !g.tree.has(name) {
-			if removeErr := d.top.Remove(name); !isMissing(removeErr) && err == nil {
-				err = failure("remove", filepath.Join(d.path, name), removeErr)
-			}
+	for _, name := range obsolete {
+		delete(d.seen, name)
+		if !isAtTop(name) {
+			continue
+		}
+		if removeErr := d.top.Remove(name); !isMissing(removeErr) && err == nil {
+			err = failure("remove", filepath.Join(d.path, name), removeErr)
 		}
 	}
 	return errors.Join(err, durable.SyncDir(d.path))
 }
 
-// addLinks gives each name at the top of a tree its link.
-func (d *Dir) addLinks(tree *Tree, previous *generation) error {
-	for name := range tree.Entries {
+// addLinks creates the links for names that are new, or that another program has changed.
+func (d *Dir) addLinks(names []string, previous *generation) error {
+	for _, name := range names {
 		var err error
 		switch target := currentLink + "/" + name; {
-		case !isAtTop(name):
 		case !previous.tree.has(name):
 			if err = d.top.Symlink(target, name); errors.Is(err, fs.ErrExist) {
 				return d.foreign(name)
 			}
-		case previous.altered[name] && !d.isOwnLink(name):
+		case !d.isOwnLink(name):
 			err = d.replaceLink(name, target)
 		}
 		if err != nil {
@@ -144,14 +158,12 @@ func (d *Dir) Tidy(ctx context.Context) error {
 	if !d.isAttached() {
 		return nil
 	}
-	spare := d.spare()
-	isDue := func(g *generation) bool { return time.Since(g.retiredAt) >= readerGrace }
-	if err := d.removeRetired(func(g *generation) bool { return g != spare && isDue(g) }); err != nil {
+	if err := d.removeExpired(); err != nil {
 		return err
 	}
-	switch {
+	switch spare := d.spare(); {
 	case !d.needsSpare(), d.current.lacksData, len(d.current.altered) > 0:
-	case spare != nil && (spare.tree == d.current.tree || !isDue(spare)):
+	case spare != nil && (spare.tree == d.current.tree || !spare.isExpired()):
 	default:
 		// Without a spare, the next change is only slower, and reports the cause if that persists.
 		g, err := d.build(ctx, d.current.tree)
@@ -159,6 +171,13 @@ func (d *Dir) Tidy(ctx context.Context) error {
 		d.retired = append(d.retired, g)
 	}
 	return nil
+}
+
+func (g *generation) isExpired() bool { return time.Since(g.retiredAt) >= readerGrace }
+
+func (d *Dir) removeExpired() error {
+	spare := d.spare()
+	return d.removeRetired(func(g *generation) bool { return g != spare && g.isExpired() })
 }
 
 func (d *Dir) removeRetired(isDue func(*generation) bool) (err error) {
@@ -172,6 +191,5 @@ func (d *Dir) removeRetired(isDue func(*generation) bool) (err error) {
 		}
 		return isGone
 	})
-	d.blocker = err
 	return err
 }

@@ -53,8 +53,7 @@ type Dir struct {
 
 	current *generation // nil before the first commit
 	retired []*generation
-	blocker error // why a retired generation could not be removed; more of them must not pile up
-	noSpare bool  // making a spare has failed since the last commit
+	noSpare bool // making a spare has failed since the last commit
 
 	inspector
 }
