@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
@@ -195,7 +196,8 @@ func TestMirrorDirectory_ShowsOnlyStatesThatTheTreeHad(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(servertest.Rounds(1, 3)) {
 		cluster := inmemory.Ensemble(t, 3)
-		var faults []func()
+		expireSessions := func() { cluster.Advance(time.Hour) }
+		faults := []func(){expireSessions}
 		for _, server := range cluster.Servers {
 			faults = append(faults, func() {
 				server.Kill()
