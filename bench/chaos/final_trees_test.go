@@ -3,16 +3,19 @@
 package chaos
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/checks"
 	"troupe/bench/internal/history"
+	"troupe/bench/relay"
 	"troupe/bench/zktest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -28,33 +31,15 @@ func closingFirst(t *testing.T, addr string) string {
 func spoilingFirst(t *testing.T, addr string, spoil func(net.Conn)) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	t.Cleanup(func() { listener.Close() })
-	forward := func(from net.Conn) {
-		defer from.Close()
-		to, err := net.Dial("tcp", addr)
-		if err != nil {
-			return // the client sees the closed connection
+	var accepted atomic.Int64
+	proxy := relay.Serve(listener, func(ctx context.Context, near net.Conn) {
+		if accepted.Add(1) == 1 {
+			spoil(near)
+		} else if far, err := net.Dial("tcp", addr); err == nil { // otherwise the client sees the closed connection
+			relay.Route{}.Forward(ctx, near, far)
 		}
-		go func() {
-			defer to.Close()
-			io.Copy(to, from)
-		}()
-		io.Copy(from, to)
-	}
-	go func() {
-		for isFirst := true; ; isFirst = false {
-			conn, err := listener.Accept()
-			switch {
-			case err != nil:
-				return
-			case isFirst:
-				spoil(conn)
-				conn.Close()
-			default:
-				go forward(conn)
-			}
-		}
-	}()
+	})
+	t.Cleanup(func() { proxy.Close() })
 	return listener.Addr().String()
 }
 

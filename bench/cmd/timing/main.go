@@ -136,7 +136,7 @@ func (s *site) measure(ctx context.Context, name, program string, args ...string
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = s.server.Dir
-	cmd.Env = append(os.Environ(), "TROUPE_SERVER="+s.proxy.listener.Addr().String(), adminVariable+"="+s.adminURL, userVariable+"="+s.superUser)
+	cmd.Env = append(os.Environ(), "TROUPE_SERVER="+s.proxy.Addr().String(), adminVariable+"="+s.adminURL, userVariable+"="+s.superUser)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
 	debug.FreeOSMemory() // a child's peak memory starts at this process's peak, which the next line resets

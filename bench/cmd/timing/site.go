@@ -135,7 +135,7 @@ func (s *site) createTree(ctx context.Context, t tree) error {
 
 func (s *site) close() (err error) {
 	if s.proxy != nil {
-		err = s.proxy.listener.Close()
+		err = s.proxy.Close()
 	}
 	if s.holder != nil {
 		s.holder.Abandon()

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 	"sync"
 
+	"troupe/bench/relay"
 	"troupe/bench/servers"
 	"troupe/wire"
 )
@@ -25,7 +25,7 @@ type ClientNetwork struct {
 
 	open    context.Context // ends with Close
 	cancel  context.CancelFunc
-	proxies sync.WaitGroup
+	proxies []*relay.Server // also those that Refuse has closed, whose connections go on
 
 	mu          sync.Mutex
 	connections context.Context // ends with DropConnections, which replaces it
@@ -80,20 +80,12 @@ func (n *ClientNetwork) Listen() error {
 			return err
 		}
 		n.listeners = append(n.listeners, listener)
-		n.proxies.Go(func() {
-			for {
-				client, err := listener.Accept()
-				if err != nil {
-					return // the listener is closed
-				}
-				n.proxies.Go(func() { n.proxy(client, i) })
-			}
-		})
+		n.proxies = append(n.proxies, relay.Serve(listener, func(_ context.Context, client net.Conn) { n.proxy(client, i) }))
 	}
 	return nil
 }
 
-// proxy forwards one connection until either side has closed it. It ignores errors, which both sides notice themselves.
+// proxy forwards one connection until either side has closed it.
 func (n *ClientNetwork) proxy(client net.Conn, dialed int) {
 	n.mu.Lock()
 	ctx, closeBoth := context.WithCancel(n.connections)
@@ -103,53 +95,47 @@ func (n *ClientNetwork) proxy(client net.Conn, dialed int) {
 	fromClient := bufio.NewReader(client)
 	c := n.register(client, dialed, peekHandshake(fromClient), closeBoth)
 	defer n.unregister(c)
-	awaitPassage := func() bool {
+	awaitPassage := func(ctx context.Context) bool {
 		if n.isIsolated(c) {
 			<-ctx.Done()
 		}
-		return n.gates[c.Server].awaitOpen(ctx.Done()) && ctx.Err() == nil
+		return n.gates[c.Server].awaitOpen(ctx) && ctx.Err() == nil
 	}
-	if !awaitPassage() {
+	if !awaitPassage(ctx) {
 		return
 	}
 	server, err := new(net.Dialer).DialContext(ctx, "tcp", n.servers[c.Server])
 	if err != nil {
 		return
 	}
-	context.AfterFunc(ctx, func() { _ = server.Close() })
 	tap := n.newTap(c.Server)
 	defer tap.Close()
-	forward := func(to io.Writer, from io.Reader, passes func([]byte) bool) (sawEOF bool) {
-		buf := make([]byte, 64<<10)
-		for {
-			size, err := from.Read(buf)
-			if !awaitPassage() {
-				return false
-			}
-			if err != nil || !passes(buf[:size]) {
-				return errors.Is(err, io.EOF)
-			}
-			if _, err := to.Write(buf[:size]); err != nil {
-				return false
-			}
-		}
-	}
-	var requests sync.WaitGroup
-	requests.Go(func() {
-		sawEOF := forward(server, fromClient, func(data []byte) bool {
+	relay.Route{
+		Out: relay.Direction{From: fromClient, Await: awaitPassage, Inspect: func(data []byte) bool {
 			tap.Request(data)
 			return true
-		})
-		// A client such as nc closes its half after a four-letter word, and still expects the answer.
-		if !sawEOF || server.(*net.TCPConn).CloseWrite() != nil {
-			closeBoth()
-		}
-	})
-	fromServer := bufio.NewReader(server)
-	n.establish(c, peekHandshake(fromServer))
-	forward(client, fromServer, tap.Reply)
-	closeBoth()
-	requests.Wait()
+		}},
+		Back: relay.Direction{
+			From:     &handshakeReader{stream: bufio.NewReader(server), onHandshake: func(reply []byte) { n.establish(c, reply) }},
+			Await:    awaitPassage,
+			Inspect:  tap.Reply,
+			EndsBoth: true,
+		},
+	}.Forward(ctx, client, server)
+}
+
+// handshakeReader reports a stream's handshake before its first read.
+type handshakeReader struct {
+	stream      *bufio.Reader
+	onHandshake func([]byte) // nil afterwards
+}
+
+func (r *handshakeReader) Read(data []byte) (int, error) {
+	if r.onHandshake != nil {
+		r.onHandshake(peekHandshake(r.stream))
+		r.onHandshake = nil
+	}
+	return r.stream.Read(data)
 }
 
 // ConnectString returns the addresses at which the machine reaches the servers, separated by commas.
@@ -192,7 +178,9 @@ func (n *ClientNetwork) Heal() {
 func (n *ClientNetwork) Close() error {
 	n.cancel()
 	err := n.Refuse()
-	n.proxies.Wait()
+	for _, proxy := range n.proxies {
+		err = errors.Join(err, proxy.Close())
+	}
 	servers.ReleasePorts(n.ports...)
 	return err
 }

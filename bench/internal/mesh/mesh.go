@@ -110,7 +110,7 @@ func (e *Ensemble) configureServer(server int, spec *servers.ServerSpec) {
 // it.
 func (e *Ensemble) proxiedEntry(from, to int) servers.Member {
 	m := e.members[to]
-	m.QuorumPort, m.ElectionPort = e.links[from][to][0].port(), e.links[from][to][1].port()
+	m.QuorumPort, m.ElectionPort = e.links[from][to][0].Addr().Port, e.links[from][to][1].Addr().Port
 	return m
 }
 
@@ -133,7 +133,7 @@ func (e *Ensemble) close() error {
 		for _, pair := range row {
 			for _, l := range pair {
 				if l != nil {
-					errs = append(errs, l.close())
+					errs = append(errs, l.Close())
 				}
 			}
 		}

@@ -52,7 +52,7 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	}
 	const soon, long = 100 * time.Millisecond, time.Minute
 	dial := func() *net.TCPConn {
-		c, err := net.Dial("tcp", l.listener.Addr().String())
+		c, err := net.Dial("tcp", l.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +93,7 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	if _, err := held.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.close(); err != nil { // closing the proxy must not block while it is partitioned
+	if err := l.Close(); err != nil { // closing the proxy must not block while it is partitioned
 		t.Fatal(err)
 	}
 }
@@ -123,7 +123,7 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 	first, second, third := e.ServerSpec(0).Config, e.ServerSpec(1).Config, e.ServerSpec(2).Config
 	const line = "server.1=127.0.0.1:%d:%d:participant"
 	direct := fmt.Sprintf(line, e.members[0].QuorumPort, e.members[0].ElectionPort)
-	proxied := fmt.Sprintf(line, e.links[1][0][0].port(), e.links[1][0][1].port())
+	proxied := fmt.Sprintf(line, e.links[1][0][0].Addr().Port, e.links[1][0][1].Addr().Port)
 	for i, c := range []struct {
 		lines []string
 		want  string

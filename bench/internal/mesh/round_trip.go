@@ -22,8 +22,8 @@ func TimeRoundTrips(delay time.Duration, n int) (times []time.Duration, err erro
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, link.close()) }()
-	conn, err := net.Dial("tcp", link.listener.Addr().String())
+	defer func() { err = errors.Join(err, link.Close()) }()
+	conn, err := net.Dial("tcp", link.Addr().String())
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 )
@@ -35,15 +36,15 @@ func (g *partitionGate) set(open bool) {
 	}
 }
 
-// awaitOpen waits until the gate is open. It returns false if quit is closed before.
-func (g *partitionGate) awaitOpen(quit <-chan struct{}) bool {
+// awaitOpen waits until the gate is open. It returns false if ctx ends before.
+func (g *partitionGate) awaitOpen(ctx context.Context) bool {
 	g.mu.Lock()
 	open := g.open
 	g.mu.Unlock()
 	select {
 	case <-open:
 		return true
-	case <-quit:
+	case <-ctx.Done():
 		return false
 	}
 }

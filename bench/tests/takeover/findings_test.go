@@ -5,8 +5,6 @@ package takeover
 import (
 	"bytes"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +15,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
+	"troupe/bench/relay"
 	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
@@ -83,32 +82,14 @@ func TestTakeover_ServerThatLacksTheOldOnesAuthenticationServesNobody(t *testing
 
 // corruptingProxy forwards connections to an address, and replaces a text in what comes back with one of the same length.
 func corruptingProxy(t *testing.T, address, text, replacement string) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = l.Close() })
-	forward := func(near net.Conn) {
-		defer near.Close()
-		far, err := net.Dial("tcp", address)
-		if err != nil {
-			return // the server tries again
-		}
-		go func() {
-			_, _ = io.Copy(far, near) // it ends with either connection
-			_ = far.Close()
-		}()
-		for b := make([]byte, 64<<10); err == nil; {
-			var n int
-			if n, err = far.Read(b); n > 0 {
-				_, err = near.Write(bytes.ReplaceAll(b[:n], []byte(text), []byte(replacement)))
-			}
-		}
+	replace := func(data []byte) bool {
+		copy(data, bytes.ReplaceAll(data, []byte(text), []byte(replacement)))
+		return true
 	}
-	go func() {
-		for near, err := l.Accept(); err == nil; near, err = l.Accept() {
-			go forward(near)
-		}
-	}()
-	return l.Addr().String()
+	proxy, err := relay.Start(address, func() relay.Route { return relay.Route{Back: relay.Direction{Inspect: replace}} })
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = proxy.Close() })
+	return proxy.Addr().String()
 }
 
 // TestTakeover_RefusedIfATreeDiffers: one new server receives a write with other data than the old leader has applied.

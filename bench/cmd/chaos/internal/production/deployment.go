@@ -6,7 +6,6 @@ import (
 	crand "crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"troupe/bench/cmd/chaos/internal/operator"
 	"troupe/bench/internal/history"
 	"troupe/bench/internal/mesh"
+	"troupe/bench/relay"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
 	"troupe/wire"
@@ -47,7 +47,7 @@ type Deployment struct {
 	quorumCA       *chaos.CA                // nil if there is a quorum secret
 	MaxClientCnxns int                      // changes with each reload, to show that the reload has had an effect
 	PrintedLines   map[wire.ServerID]string // the server.N lines that the membership commands have printed
-	relays         []net.Listener           // see startTLSRelay
+	relays         []*relay.Server          // see startTLSRelay
 	logOffsets     map[int]int64            // how far each machine's log has been checked
 	growth         growthTracker
 }

@@ -2,6 +2,7 @@ package production
 
 import (
 	"bufio"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/binary"
@@ -14,12 +15,13 @@ import (
 	"troupe/actors/sys/thread"
 	"troupe/bench/chaos"
 	"troupe/bench/cmd/chaos/internal/operator"
+	"troupe/bench/relay"
 	"troupe/bench/servers/lan"
 	"troupe/wire"
 )
 
-// relay lets the harness's own clients, which speak plaintext and no SASL, reach a server that has only a TLS port.
-type relay struct {
+// tlsRelay lets the harness's own clients, which speak plaintext and no SASL, reach a server that has only a TLS port.
+type tlsRelay struct {
 	dial    func() (net.Conn, error)
 	tls     *tls.Config
 	useSASL bool // authenticate each session as relayUser
@@ -47,8 +49,7 @@ func (d *Deployment) startTLSRelay(machine int, trusted *chaos.CA) error {
 	if err != nil {
 		return err
 	}
-	d.relays = append(d.relays, listener)
-	r := &relay{useSASL: d.Options.Profile.RequireClientAuth, tls: &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(),
+	r := &tlsRelay{useSASL: d.Options.Profile.RequireClientAuth, tls: &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(),
 		Certificates: []tls.Certificate{certificate}, ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
 	r.tls.RootCAs.AppendCertsFromPEM(trusted.CertificatePEM())
 	r.dial = func() (server net.Conn, err error) {
@@ -58,26 +59,21 @@ func (d *Deployment) startTLSRelay(machine int, trusted *chaos.CA) error {
 		})
 		return server, err
 	}
-	go func() {
-		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
-			go r.forward(c)
-		}
-	}()
+	d.relays = append(d.relays, relay.Serve(listener, r.forward))
 	return nil
 }
 
 func (d *Deployment) closeRelays() (err error) {
-	for _, listener := range d.relays {
-		err = errors.Join(err, listener.Close())
+	for _, server := range d.relays {
+		err = errors.Join(err, server.Close())
 	}
 	return err
 }
 
-// forward relays one connection until either side closes it. It ignores errors, which both sides notice themselves. A client
-// that speaks TLS itself is passed through, and has to authenticate itself.
-func (r *relay) forward(client net.Conn) {
+// forward relays one connection until either side closes it. A client that speaks TLS itself is passed through,
+// and has to authenticate itself.
+func (r *tlsRelay) forward(ctx context.Context, client net.Conn) {
 	const tlsHandshake = 0x16
-	defer client.Close()
 	if client.RemoteAddr().(*net.TCPAddr).IP.String() != lan.IP(0) {
 		return
 	}
@@ -86,6 +82,8 @@ func (r *relay) forward(client net.Conn) {
 		return
 	}
 	defer server.Close()
+	plain := server
+	defer context.AfterFunc(ctx, func() { _ = plain.Close() })() // a stuck server may never end the handshake
 	requests := bufio.NewReader(client)
 	first, err := requests.Peek(1)
 	if err != nil {
@@ -98,11 +96,7 @@ func (r *relay) forward(client net.Conn) {
 	if isConnectRequest && r.useSASL && openSession(client, requests, server) != nil {
 		return
 	}
-	go func() {
-		_, _ = io.Copy(server, requests)
-		_ = server.Close()
-	}()
-	_, _ = io.Copy(client, server)
+	relay.Route{Out: relay.Direction{From: requests, EndsBoth: true}, Back: relay.Direction{EndsBoth: true}}.Forward(ctx, client, server)
 }
 
 // openSession relays the connect request, and authenticates the connection before the client gets the response.

@@ -4,14 +4,13 @@ package znodecmd
 
 import (
 	"fmt"
-	"io"
-	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"troupe/actors/actortest/wait"
+	"troupe/bench/relay"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -56,40 +55,17 @@ func TestCompare_PipelinesReads(t *testing.T) {
 func slowProxy(t *testing.T, to string, by time.Duration) (addr string, delays *atomic.Int64) {
 	t.Helper()
 	delays = new(atomic.Int64)
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	slow := func([]byte) bool {
+		delays.Add(1)
+		time.Sleep(by)
+		return true
+	}
+	proxy, err := relay.Start(to, func() relay.Route { return relay.Route{Back: relay.Direction{Inspect: slow}} })
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { ln.Close() })
-	go func() {
-		for {
-			near, err := ln.Accept()
-			if err != nil {
-				return
-			}
-			far, err := net.Dial("tcp", to)
-			if err != nil {
-				near.Close()
-				continue
-			}
-			go func() { io.Copy(far, near); far.Close() }()
-			go func() {
-				defer near.Close()
-				for b := make([]byte, 1<<20); ; {
-					n, err := far.Read(b)
-					if err != nil {
-						return
-					}
-					delays.Add(1)
-					time.Sleep(by)
-					if _, err := near.Write(b[:n]); err != nil {
-						return
-					}
-				}
-			}()
-		}
-	}()
-	return ln.Addr().String(), delays
+	t.Cleanup(func() { proxy.Close() })
+	return proxy.Addr().String(), delays
 }
 
 // The health report prints a comparison with an address, to be run on that server's machine.
