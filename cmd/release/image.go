@@ -29,7 +29,7 @@ var imageDirs = []string{"data", "datalog", "logs", "conf"}
 
 // imageScripts are the paths at which the binary stands in for a script, besides ZooKeeper's. Bitnami's chart uses those
 // of Bitnami's image.
-var imageScripts = strings.Fields(`docker-entrypoint.sh usr/bin/pre-stop.sh usr/bin/restore.sh usr/bin/helm-hook.sh entrypoint.sh run.sh
+var imageScripts = strings.Fields(`docker-entrypoint.sh usr/bin/pre-stop.sh usr/bin/restore.sh entrypoint.sh run.sh
 	opt/bitnami/scripts/zookeeper/entrypoint.sh opt/bitnami/scripts/zookeeper/run.sh opt/bitnami/scripts/zookeeper/healthcheck.sh`)
 
 // imageScript is the content of each script. It is no link, because a file that is mounted over a link replaces the link's

@@ -155,7 +155,8 @@ func refusesScriptsDirectories(c combination, o outcome) bool {
 	if c.source != "script" || !o.hasExited {
 		return false
 	}
-	otherDataDir := !layouts[c.volumes].isDefault && strings.Contains(o.failure.Error(), "volume at /data has data")
+	otherDataDir := !layouts[c.volumes].isDefault &&
+		(strings.Contains(o.failure.Error(), "volume at /data has data") || strings.Contains(o.failure.Error(), "there are data in /data"))
 	otherLogDir := strings.Contains(c.auth, "variables") && strings.Contains(o.failure.Error(), "the log is still in dataDir")
 	return otherDataDir || otherLogDir
 }

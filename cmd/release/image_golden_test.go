@@ -72,7 +72,7 @@ func (g *goldenFile) shell(commands string) string {
 
 // testGoldenCases runs the functions in cases.sh.
 func testGoldenCases(t *testing.T, e *dockerEngine, f *fixtures) {
-	images := "IMAGE=" + f.image + " EARLIER_IMAGE=" + f.earlierImages[earlierReleases[0].commit] + "; "
+	images := "IMAGE=" + f.image + "; "
 	for _, name := range regexp.MustCompile(`(?m)^case_\w+`).FindAllString(mustRead(t, f.golden.dir, "cases.sh"), -1) {
 		e.test(t, name, func(u *dockerUser) { f.golden.check(u.T, u.run(f.golden.shell(images+name))) })
 	}

@@ -183,7 +183,7 @@ func testAnonymousData(u *dockerUser) {
 	u.up()
 	u.run("docker compose exec zk zkCli.sh create /kept value")
 	u.service(volume + `, command: [bash, -c, 'printf "%s\n" clientPort=2181 dataDir=/srv/zk >/conf/zoo.cfg; exec zkServer.sh start-foreground']`)
-	u.refused("copy them to /srv/zk")
+	u.refused("there are data in /data")
 	u.run(u.printedFor("TO=/srv/zk"))
 	u.run("docker compose down")
 	u.up()

@@ -20,12 +20,6 @@ case_mounted_java_env() {
 	inside zkCli.sh create /authenticated
 }
 
-case_credentials_of_earlier_release() {
-	quorum() { echo --env=ZOO_{ENABLE_QUORUM_AUTH=yes,QUORUM_{LEARNER_USER,SERVER_USERS}=peer,QUORUM_{LEARNER_PASSWORD,SERVER_PASSWORDS}="$1"}; }
-	once $auth $(quorum old) -v "$PWD/conf:/conf" "$EARLIER_IMAGE" true
-	start $auth $(quorum new) -e ZOO_SERVER_PASSWORDS=rotated -v "$PWD/conf:/conf" "$IMAGE"
-}
-
 case_data_in_another_volume() {
 	local top=/var/lib/zookeeper
 	start -v "$PWD/volume:$top" -e ZOO_DATA_DIR=$top/data -e ZOO_DATA_LOG_DIR=$top/data "$IMAGE"

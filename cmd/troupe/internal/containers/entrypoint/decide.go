@@ -18,7 +18,6 @@ var imageScripts = map[string]program{
 	"script-variables": printVariables,
 	"pre-stop.sh":      preStopHook,
 	"restore.sh":       restoreScript,
-	"helm-hook.sh":     helmHook,
 }
 
 // decide returns the plan of an invocation.
@@ -32,9 +31,6 @@ func decide(in invocation) plan {
 		if !p.addChartTask(args) {
 			p.addContainersCommand(args)
 		}
-	case name == "restore.sh" && slices.Equal(args, []string{"apply"}):
-		p.program = noProgram
-		p.addWriterSteps(Command{Purpose: StartsServer}, true)
 	case imageScripts[name] != "":
 		p.program = imageScripts[name]
 	default:

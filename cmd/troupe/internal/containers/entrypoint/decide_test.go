@@ -31,7 +31,6 @@ func TestDecide_SetsUpOnlyWhatTheCommandNeeds(t *testing.T) {
 		"troupe --as-script /docker-entrypoint.sh":     ownStart + "apache-script",
 		"entrypoint.sh /run.sh":                        ownStart + "apache-script",
 		"entrypoint.sh troupe server":                  ownStart + "troupe",
-		"restore.sh apply":                             ownStart + "nothing",
 		"zkServer.sh start":                            "[ask-kubernetes " + files + "initialize-data restore-staged] apache-script",
 		"zkServer.sh start /drill.cfg":                 "[" + files + "initialize-data] apache-script",
 		"zkServer.sh status":                           "[] apache-script",

@@ -82,7 +82,6 @@ func (r *runner) readSetup() error {
 		return err
 	}
 	if r.start != nil {
-		here.InChartPod = true
 		here.Variables = r.start.Variables
 	}
 	r.setup, err = imageconfig.Read(here)

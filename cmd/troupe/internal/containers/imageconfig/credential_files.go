@@ -210,7 +210,7 @@ func (s *Setup) recordChecksums() error {
 	if err := s.writeCredential(s.generated.path(checksumsFile), s.generated.list()); !isReadOnly(err) {
 		return err
 	}
-	return nil // the files are recognized as those of earlier releases are
+	return nil // a file that then differs from the variables counts as the user's, with a warning
 }
 
 // writeCredential writes a file in place, since it may be a mount point.

@@ -161,7 +161,6 @@ func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(forma
 	if isChosen || e.hasData(dataDir) {
 		return
 	}
-	s.reportAnonymousData(e, refuse)
 	for _, dir := range e.dirsWithData() {
 		if s.hasReportedData || !e.IsPersistent(dir) || dir == confluentLog {
 			continue
@@ -197,23 +196,4 @@ func (s *Setup) directorySettings(e Environment, dataDir string) string {
 		settings += " in " + s.ConfigPath
 	}
 	return settings
-}
-
-// reportAnonymousData reports data in an anonymous /data, beside the empty dataDir of the user's zoo.cfg. Release 0.6.0 leaves
-// them there if a script writes its file to $ZOO_CONF_DIR.
-func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, args ...any)) {
-	if !s.keepsZooCfg || e.IsPersistent(officialData) || !e.exists(officialData, troupeFiles, "state*") {
-		return
-	}
-	remedy := "copy them to " + s.Config.DataDir
-	if !e.IsPersistent(s.Config.DataDir) {
-		remedy = "mount a named volume at " + s.Config.DataDir + ", and copy them there"
-	}
-	remedy += " with the command under Volumes in 'troupe help docker'"
-	if s.Config.DataLogDir != s.Config.DataDir { // the command puts the transaction log beside the snapshot
-		remedy += ", and remove dataLogDir from " + s.ConfigPath
-	}
-	refuse("the data directory %s is empty, but the anonymous volume at %s has data, which only a named volume keeps: %s. "+
-		"To start with an empty tree, remove the container", s.Config.DataDir, officialData, remedy)
-	s.hasReportedData = true
 }

@@ -108,9 +108,9 @@ func TestRead_FollowsALinkIntoAVolume(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Release 0.6.0 ignores the zoo.cfg that a script writes to $ZOO_CONF_DIR, and keeps its data in /data.
 func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
 	const inData, apart = "/data/troupe/state /data/troupe/log", "/data/troupe/state /datalog/troupe/log"
+	const refusal = "/srv/zk is empty, but there are data in /data"
 	conf := t.TempDir()
 	if err := os.WriteFile(filepath.Join(conf, "zoo.cfg"), []byte("dataDir=/srv/zk\nclientPort=2181\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -119,14 +119,16 @@ func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
 		volumes          volumes
 		warning, refusal string
 	}{
-		"the log is in /data":    {volumes: volumes{inData, "/srv/zk"}, refusal: "copy them to /srv/zk"},
-		"the log is in /datalog": {volumes: volumes{apart, "/srv/zk"}, refusal: "copy them to /srv/zk"},
-		"no named volume":        {volumes: volumes{apart, ""}, refusal: "mount a named volume at /srv/zk"},
+		"the log is in /data":    {volumes: volumes{inData, "/srv/zk"}, refusal: refusal},
+		"the log is in /datalog": {volumes: volumes{apart, "/srv/zk"}, refusal: refusal},
+		"no named volume":        {volumes: volumes{apart, ""}, refusal: refusal},
 		"the data were copied":   {volumes: volumes{inData + " /srv/zk/troupe/state", "/srv/zk"}},
 		"a first start":          {volumes: volumes{"/data/myid", "/srv/zk"}},
-		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, refusal: "the anonymous volume at /data has data"},
+		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, refusal: refusal},
 	} {
-		s, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
+		e := c.volumes.environment("host", []string{"ZOO_CONF_DIR=" + conf})
+		e.IsMounted = volumes{named: c.volumes.named + " /data /datalog"}.isPersistent // the image's anonymous volumes
+		s, err := Read(e)
 		switch {
 		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
 			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)

@@ -36,7 +36,7 @@ func isGeneratedJAAS(content string) bool {
 // generatedFiles tells the files that a container has generated in its configuration directory from those of the user.
 type generatedFiles struct {
 	dir          string
-	checksums    map[string]string // by name; empty before release 0.8.0, and if another user has written them
+	checksums    map[string]string // by name; empty if another user has written them
 	written      map[string]string // the checksums of the files that this process has written
 	isMountPoint func(path string) bool
 }
@@ -73,26 +73,14 @@ func (g generatedFiles) isUsers(name, content string) bool {
 		return true
 	case old == "", old == content:
 		return false
-	case isRecorded:
-		return sum != checksum(old)
 	}
-	return g.isProvided(name) || !g.isOfEarlierRelease(name, old)
+	return !isRecorded || sum != checksum(old)
 }
 
 // isProvided reports whether a file is mounted or linked, or was found to be the user's at an earlier start.
 func (g generatedFiles) isProvided(name string) bool {
 	_, noLink := os.Readlink(g.path(name))
 	return noLink == nil || g.isMountPoint(g.path(name)) || exists(g.path(name+besideSuffix))
-}
-
-// isOfEarlierRelease recognizes the files of the releases that keep no checksums, by their format and by the generated
-// file that refers to them.
-func (g generatedFiles) isOfEarlierRelease(name, content string) bool {
-	if name != jaasFile {
-		return len(g.checksums) == 0 && strings.Contains(g.generatedZooCfg(), "="+g.path(name)+"\n")
-	}
-	isReferredTo := strings.Contains(g.text(javaEnvFile), javaEnvLine(g.path(name))) || strings.Contains(g.generatedZooCfg(), saslProvider)
-	return isReferredTo && isGeneratedJAAS(content)
 }
 
 // generatedZooCfg returns the existing zoo.cfg up to the mark of a generated one, or "" if it has none.

@@ -39,17 +39,10 @@ func (s *Setup) recordRootACL() error {
 	}
 	hasFiles := len(glob(filepath.Join(dir, troupeFiles, "*")))+len(glob(filepath.Join(dir, apacheFiles, "*"))) > 0
 	isNew := !hasFiles && len(s.Config.Follow) == 0 // a live migration copies an existing tree
-	// Releases before 0.7.0 wrote the file to /data, wherever the data were.
-	misplaced := filepath.Join(officialData, ownersFile)
-	isMisplaced := exists(misplaced) && !exists(filepath.Join(officialData, troupeFiles)) && !isSameFile(misplaced, path)
-	if !isNew && !isMisplaced && !exists(path) {
+	if !isNew && !exists(path) {
 		return nil
 	}
-	if err := s.writeDataFile(path, strings.Join(s.RootACLUsers, "\n")); err != nil || !isMisplaced {
-		return err
-	}
-	_ = os.Remove(misplaced) // if it stays, the next start finds the ACL restricted, and changes nothing
-	return nil
+	return s.writeDataFile(path, strings.Join(s.RootACLUsers, "\n"))
 }
 
 func removeIfExists(path string) error {

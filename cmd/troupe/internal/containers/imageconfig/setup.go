@@ -73,7 +73,6 @@ type Environment struct {
 	Request
 	Variables    []string // as os.Environ returns them
 	Hostname     string
-	InChartPod   bool     // whether the container is in a pod of the Helm chart, where an earlier release may have generated the zoo.cfg
 	MountPoints  []string // of the volumes and the mounted files
 	MemoryMounts []string // the mount points of tmpfs
 	EmptyDirs    []string // the mount points of volumes that Kubernetes discards with the pod

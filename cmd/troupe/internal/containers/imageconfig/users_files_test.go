@@ -80,10 +80,9 @@ func TestWriteConfig_KeepsTheUsersFiles(t *testing.T) {
 
 func TestWriteConfig_UpdatesGeneratedFiles(t *testing.T) {
 	for situation, change := range map[string]func(c confDir){
-		"unchanged":                      func(confDir) {},
-		"of a release without checksums": func(c confDir) { require.NoError(t, os.Remove(c.path(checksumsFile))) },
-		"beside a script's zoo.cfg":      func(c confDir) { c.write("zoo.cfg", "dataDir=/data\n") },
-		"truncated by a crash":           func(c confDir) { c.write(jaasFile, "") },
+		"unchanged":                 func(confDir) {},
+		"beside a script's zoo.cfg": func(c confDir) { c.write("zoo.cfg", "dataDir=/data\n") },
+		"truncated by a crash":      func(c confDir) { c.write(jaasFile, "") },
 		"rotated during a rollback": func(c confDir) {
 			checksums := c.read(checksumsFile)
 			c.start("between")

@@ -46,7 +46,7 @@ func (s *Setup) findConfig(e Environment) error {
 	}
 	text := string(content) // the command reports a file that is unreadable
 	generated, _, wasGenerated := strings.Cut(text, checksumPrefix)
-	if text == withMark(generated) || e.InChartPod && strings.HasSuffix(text, generatedMark) {
+	if text == withMark(generated) {
 		return nil
 	}
 	s.keepsZooCfg = true

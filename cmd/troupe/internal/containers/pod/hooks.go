@@ -65,11 +65,11 @@ func (p *Pod) server(ctx context.Context, hostname string, log io.Writer) kube.P
 	}
 }
 
-// HelmHook runs one of the chart's hooks. Its arguments are the event and the revision as JSON.
+// HelmHook runs one of the chart's hooks. args has the event and the revision as JSON.
 func (p *Pod) HelmHook(ctx context.Context, args []string) int {
 	var revision kube.HelmRevision
 	if len(args) != 2 || json.Unmarshal([]byte(args[1]), &revision) != nil {
-		fmt.Fprintln(p.Errs, "usage: helm-hook.sh EVENT REVISION")
+		fmt.Fprintln(p.Errs, "usage: troupe-chart-hook EVENT REVISION")
 		return 2
 	}
 	api, err := kube.InCluster(kube.ServiceAccountDir)

@@ -25,7 +25,6 @@ const restoreScriptUsage = `The steps of 'troupe restore-release' that run in a 
   restore.sh stage [--zxid ZXID | --time TIME] <FILE           validate a restore from an archive, and print its id
   restore.sh stage [--zxid ZXID | --time TIME] --from s3://... the same from S3; also takes the --s3-* flags
   restore.sh status                                            print the id of the staged restore
-  restore.sh apply                                             for the chart's init container: carry out a committed restore
   restore.sh cancel                                            remove the staged restore
 
 Staging changes nothing in the server. A pod restores when it starts while the
@@ -40,8 +39,7 @@ type Restore struct {
 	Target     backup.RecoveryTarget
 }
 
-// RestoreScript implements the image's restore.sh, which exports backups and stages or cancels restores. The entry point
-// carries out 'restore.sh apply', which is the setup of a server's start.
+// RestoreScript implements the image's restore.sh, which exports backups and stages or cancels restores.
 func (p *Pod) RestoreScript(ctx context.Context, args []string) int {
 	var err error
 	switch {
