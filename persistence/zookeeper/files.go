@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"troupe/persistence/durable"
+	"troupe/persistence/fileid"
 	"troupe/wire"
 )
 
@@ -84,20 +85,10 @@ func FindFilesIn(files durable.FileSystem, dataDir, dataLogDir string) (*Files, 
 
 func (f *Files) directories() []string {
 	dirs := []string{filepath.Join(f.dataDir, versionDir)}
-	if other := filepath.Join(f.dataLogDir, versionDir); !sameDirectory(dirs[0], other) {
+	if other := filepath.Join(f.dataLogDir, versionDir); other != filepath.Clean(dirs[0]) && !fileid.Same(dirs[0], other) {
 		dirs = append(dirs, other)
 	}
 	return dirs
-}
-
-// sameDirectory reports whether two paths name the same directory.
-func sameDirectory(a, b string) bool {
-	if filepath.Clean(a) == filepath.Clean(b) {
-		return true
-	}
-	one, err := os.Stat(a)
-	two, err2 := os.Stat(b)
-	return err == nil && err2 == nil && os.SameFile(one, two)
 }
 
 func (f *Files) list(dir string) error {

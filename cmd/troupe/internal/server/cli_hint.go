@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors"
 	"troupe/actors/sys/shellword"
+	"troupe/persistence/fileid"
 )
 
 // shellCommand returns the 'troupe cli' command line that connects to addr, for the startup log.
@@ -26,7 +27,7 @@ func selfCommand() string {
 	if err != nil {
 		return "troupe"
 	}
-	if found, err := exec.LookPath("troupe"); err == nil && sameFile(found, self) {
+	if found, err := exec.LookPath("troupe"); err == nil && fileid.Same(found, self) {
 		return "troupe"
 	}
 	source, err := os.Stat(filepath.Join("cmd", "troupe"))
@@ -34,13 +35,4 @@ func selfCommand() string {
 		return "go run ./cmd/troupe"
 	}
 	return shellword.Quote(self)
-}
-
-func sameFile(one, other string) bool {
-	a, err := os.Stat(one)
-	if err != nil {
-		return false
-	}
-	b, err := os.Stat(other)
-	return err == nil && os.SameFile(a, b)
 }

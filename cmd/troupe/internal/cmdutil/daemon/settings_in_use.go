@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/internal/cmdutil/ports"
+	"troupe/persistence/fileid"
 	"troupe/wire"
 )
 
@@ -130,9 +130,7 @@ func (s settings) applyTo(cfg config.Config) *config.Config {
 }
 
 func isSamePath(a, b string) bool {
-	one, errOne := os.Stat(a)
-	other, errOther := os.Stat(b)
-	return absolute(a) == absolute(b) || errOne == nil && errOther == nil && os.SameFile(one, other)
+	return absolute(a) == absolute(b) || fileid.Same(a, b)
 }
 
 // CheckDirsUnchanged returns an error that says which files to move, if the running server uses other data directories

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/internal/cmdutil/daemon"
 	"troupe/cmd/troupe/internal/cmdutil/remote"
+	"troupe/persistence/fileid"
 	"troupe/wire/probe"
 )
 
@@ -186,19 +187,12 @@ func localEnsembleConfig(dataDir string) (*config.Config, string) {
 // file names another directory when it is read from the current working directory.
 func ConfigPathOf(ctx context.Context, dataDir string) string {
 	for _, s := range daemon.RunningServers() {
-		if s.ConfigPath == "" || !IsSameFile(s.DataDir, dataDir) {
+		if s.ConfigPath == "" || !fileid.Same(s.DataDir, dataDir) {
 			continue
 		}
-		if cfg, _, err := LoadAsAnyUser(ctx, s.ConfigPath); err == nil && IsSameFile(cfg.DataDir, dataDir) {
+		if cfg, _, err := LoadAsAnyUser(ctx, s.ConfigPath); err == nil && fileid.Same(cfg.DataDir, dataDir) {
 			return s.ConfigPath
 		}
 	}
 	return ""
-}
-
-// IsSameFile reports whether two paths name the same existing file.
-func IsSameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }

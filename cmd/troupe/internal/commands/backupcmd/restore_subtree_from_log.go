@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/internal/cmdutil/output"
-	"troupe/cmd/troupe/internal/cmdutil/target"
 	"troupe/cmd/troupe/internal/commands/sharedflags"
 	"troupe/cmd/troupe/internal/data/backup"
 	"troupe/cmd/troupe/internal/data/history"
 	"troupe/cmd/troupe/internal/data/subtree"
+	"troupe/persistence/fileid"
 	"troupe/wire"
 )
 
@@ -44,7 +44,7 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractFromServers(cmd.Context(), r.target.EachAdmin(cmd.Context()), q)
 		}
-		if cfg := r.target.Config; cfg != nil && (dataDir == "" || target.IsSameFile(dataDir, cfg.DataDir)) {
+		if cfg := r.target.Config; cfg != nil && (dataDir == "" || fileid.Same(dataDir, cfg.DataDir)) {
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/persistence/durable"
+	"troupe/persistence/fileid"
 )
 
 // The files by which the server and zkCli.sh find the users of ZOO_ENABLE_AUTH.
@@ -89,7 +90,7 @@ func (s *Setup) yieldsToOtherJAAS() bool {
 		return false
 	}
 	dir, name := filepath.Split(s.Config.JAASFile) // a generated file may not exist yet
-	isUsual := isSameFile(dir, s.ConfDir) && strings.TrimSuffix(name, besideSuffix) == jaasFile
+	isUsual := fileid.Same(dir, s.ConfDir) && strings.TrimSuffix(name, besideSuffix) == jaasFile
 	return s.Config.NamesJAASFile && !isUsual
 }
 
@@ -114,7 +115,7 @@ func (s *Setup) unreadableCredentials(user account) (paths []string) {
 }
 
 func (s *Setup) readsJAAS(path string) bool {
-	return s.Config != nil && isSameFile(s.Config.JAASFile, path)
+	return s.Config != nil && fileid.Same(s.Config.JAASFile, path)
 }
 
 // writeCredentials writes the credential files, whose secrets may have changed since the last start.

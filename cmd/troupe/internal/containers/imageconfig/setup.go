@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/sys/proc"
+	"troupe/persistence/fileid"
 )
 
 // DefaultConfDir is the directory of the zoo.cfg, unless ZOO_CONF_DIR names another.
@@ -96,7 +97,7 @@ func CurrentEnvironment(r Request, variables []string) (Environment, error) {
 	mounts := newMountTable(all)
 	return Environment{Request: r, Variables: variables, Hostname: name, Glob: glob, MountPoints: mounts.points(), MemoryMounts: memoryMounts(all),
 		EmptyDirs: emptyDirs(all), IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent,
-		IsReadOnly: isMountedReadOnly, IsSameFile: isSameFile}, err
+		IsReadOnly: isMountedReadOnly, IsSameFile: fileid.Same}, err
 }
 
 // Read resolves the configuration, and changes nothing. Its error names every variable that cannot be honored.
@@ -209,12 +210,6 @@ func glob(pattern string) []string {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
-}
-
-func isSameFile(a, b string) bool {
-	first, errA := os.Stat(a)
-	second, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
 // metrics sets up the port for Prometheus.

@@ -20,6 +20,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/internal/migration/zkprocess"
 	"troupe/persistence/durable"
+	"troupe/persistence/fileid"
 	"troupe/persistence/zookeeper"
 )
 
@@ -59,7 +60,7 @@ func loadLaunch(configPath, oldPath string) (*launch, error) {
 	if err := json.NewDecoder(f).Decode(&l); err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w): remove it", path, err)
 	}
-	if !zkprocess.IsSameFile(l.Config, oldPath) {
+	if !fileid.Same(l.Config, oldPath) {
 		return nil, nil
 	}
 	return &l, nil

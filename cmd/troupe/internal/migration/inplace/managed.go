@@ -12,6 +12,7 @@ import (
 	"troupe/cmd/troupe/internal/cmdutil/daemon"
 	"troupe/cmd/troupe/internal/cmdutil/ports"
 	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 )
 
 // A migration on the same machines needs a ZooKeeper that restarts with the prepared file. One that gets a new file from an
@@ -36,7 +37,7 @@ func checkNotGenerated(path string) error {
 // whyNoProcess explains why no ZooKeeper process runs with a zoo.cfg that has these settings.
 func whyNoProcess(ctx context.Context, path string, all settings) error {
 	for _, b := range all.clientBindings() {
-		if other, found := serverListeningOn(b.Port); found && !zkprocess.IsSameFile(other.ConfigPath, path) {
+		if other, found := serverListeningOn(b.Port); found && !fileid.Same(other.ConfigPath, path) {
 			if err := checkNotGenerated(other.ConfigPath); err != nil {
 				return fmt.Errorf("ZooKeeper does not run with %s: %w", path, err)
 			}

@@ -17,7 +17,7 @@ import (
 	"troupe/cmd/troupe/internal/cmdutil/daemon"
 	"troupe/cmd/troupe/internal/cmdutil/serviceuser"
 	"troupe/cmd/troupe/internal/migration/zkpackage"
-	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 	"troupe/persistence/zookeeper"
 	"troupe/wire/properties"
 )
@@ -153,7 +153,7 @@ func (p *offlinePlan) chooseDirs(o Options) error {
 		return filepath.Clean(dir)
 	}
 	fallback := old[0] + "-troupe"
-	if zkprocess.IsSameFile(p.file.path, PackageConfig) {
+	if fileid.Same(p.file.path, PackageConfig) {
 		fallback = PackageDataDir
 	}
 	r.DataDir = cmp.Or(o.DataDir, unlessOld(p.present.DataDir), fallback)
@@ -235,7 +235,7 @@ func (p *offlinePlan) addCopy(key, from, to string) error {
 	if filepath.Clean(from) == to {
 		return nil
 	}
-	if to == p.file.path || zkprocess.IsSameFile(from, to) {
+	if to == p.file.path || fileid.Same(from, to) {
 		return fmt.Errorf("cannot copy %s to %s, which is in use: rename one of them", shown(from), shown(to))
 	}
 	written := p.record.NewFiles[to]

@@ -18,7 +18,7 @@ import (
 	"troupe/actors/ensemble/apache"
 	"troupe/cmd/troupe/internal/cmdutil/daemon"
 	"troupe/cmd/troupe/internal/cmdutil/ports"
-	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 	"troupe/wire"
 	"troupe/wire/properties"
 )
@@ -43,9 +43,9 @@ func (o Options) resolve() (oldPath, path string, earlier *record, err error) {
 	earlier, err = loadRecord(path)
 	switch err = errors.Join(oldErr, pathErr, err); {
 	case err != nil:
-	case zkprocess.IsSameFile(oldPath, path):
+	case fileid.Same(oldPath, path):
 		err = errors.New("the two servers cannot share a zoo.cfg: give Troupe's another path")
-	case earlier == nil, earlier.OldConfig == oldPath, zkprocess.IsSameFile(earlier.OldConfig, oldPath):
+	case earlier == nil, earlier.OldConfig == oldPath, fileid.Same(earlier.OldConfig, oldPath):
 	case earlier.Offline != nil:
 		err = fmt.Errorf("%s replaces the ZooKeeper of %s: undo that first", path, earlier.OldConfig)
 	default:

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"troupe/actors/sys/shellword"
-	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 )
 
 // PackageConfig is the zoo.cfg of the package's service.
@@ -20,7 +20,7 @@ const PackageConfig = "/etc/troupe/zoo.cfg"
 
 // isService reports whether the package's systemd unit runs the server of a zoo.cfg.
 func isService(configPath string) bool {
-	return zkprocess.IsSameFile(configPath, PackageConfig) && exists("/run/systemd/system") && exists("/usr/lib/systemd/system/troupe.service")
+	return fileid.Same(configPath, PackageConfig) && exists("/run/systemd/system") && exists("/usr/lib/systemd/system/troupe.service")
 }
 
 func systemctl(ctx context.Context, args ...string) error {

@@ -15,6 +15,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/internal/cmdutil/ports"
 	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/properties"
@@ -74,7 +75,7 @@ func (all settings) dirs() []string {
 	switch {
 	case data == "":
 		return nil
-	case log == "", filepath.Clean(log) == filepath.Clean(data), zkprocess.IsSameFile(log, data):
+	case log == "", filepath.Clean(log) == filepath.Clean(data), fileid.Same(log, data):
 		return []string{filepath.Clean(data)}
 	}
 	return []string{filepath.Clean(data), filepath.Clean(log)}
@@ -152,7 +153,7 @@ func findWriter(path string) int {
 			if target, _ := os.Readlink(link); filepath.Base(target) != filepath.Base(path) { // a container has another path
 				continue
 			}
-			if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 && zkprocess.IsSameFile(link, path) {
+			if info, err := os.Lstat(link); err == nil && info.Mode()&0o200 != 0 && fileid.Same(link, path) {
 				return p.PID
 			}
 		}

@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 )
 
 // installation is what a ZooKeeper server's files say about it.
@@ -63,7 +63,7 @@ func (in installation) absoluteDirs() []string {
 // isReplacedBy reports whether a Troupe server has this ZooKeeper's data. preparedFrom is the zoo.cfg that was given to
 // 'troupe takeover --prepare', or "". Any other ZooKeeper on the machine is a bystander.
 func (in installation) isReplacedBy(c *config.Config, preparedFrom string) bool {
-	isPrepared := zkprocess.IsSameFile(in.configPath, preparedFrom)
+	isPrepared := fileid.Same(in.configPath, preparedFrom)
 	isImported := slices.ContainsFunc(in.dirs, func(dir string) bool { return filepath.IsAbs(dir) && hasDir(ownDirs(c), dir) })
 	isFollowed := slices.ContainsFunc(c.Follow, func(address string) bool { return isQuorumAddressOf(in.self, address) })
 	isOtherMember := preparedFrom != "" && in.self.ID != c.MyID // on a shared machine, it has a successor of its own

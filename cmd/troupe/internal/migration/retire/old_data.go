@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/importer"
-	"troupe/cmd/troupe/internal/migration/zkprocess"
 	"troupe/persistence/durable"
+	"troupe/persistence/fileid"
 )
 
 // Configuration management can unmask a unit, so the data are disabled too. Renaming version-2 would not do: ZooKeeper
@@ -61,7 +61,7 @@ func withDirs(list []string, more ...string) []string {
 }
 
 func hasDir(list []string, dir string) bool {
-	return slices.ContainsFunc(list, func(other string) bool { return other == dir || zkprocess.IsSameFile(other, dir) })
+	return slices.ContainsFunc(list, func(other string) bool { return other == dir || fileid.Same(other, dir) })
 }
 
 // hasOldData reports whether ZooKeeper has used a directory. A restore or a recovery moves version-2 away, but leaves the

@@ -9,6 +9,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/internal/migration/inplace"
 	"troupe/cmd/troupe/internal/migration/zkprocess"
+	"troupe/persistence/fileid"
 )
 
 // replaced is the ZooKeeper that a server has replaced on its machine.
@@ -75,7 +76,7 @@ func FindService(ctx context.Context, oldConfig string) (inplace.Service, error)
 		return inplace.Service{}, err
 	}
 	process, runs := zkprocess.Find(oldConfig)
-	hasConfig := func(u unit) bool { return zkprocess.IsSameFile(u.zooKeeperConfig(), oldConfig) }
+	hasConfig := func(u unit) bool { return fileid.Same(u.zooKeeperConfig(), oldConfig) }
 	for _, matches := range []func(unit) bool{
 		func(u unit) bool { return runs && u.runs(process) },
 		func(u unit) bool { return hasConfig(u) && u["SourcePath"] == "" }, // before a package's init script

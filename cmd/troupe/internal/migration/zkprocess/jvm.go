@@ -14,6 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/sys/proc"
 	"troupe/actors/sys/systemd"
+	"troupe/persistence/fileid"
 )
 
 // Server is the process of an Apache ZooKeeper server.
@@ -37,7 +38,7 @@ func Servers() (all []Server) {
 		s.WorkingDir, _ = p.Cwd() // Flags reports a process that cannot be inspected
 		s.ConfigPath = s.resolve(args[len(args)-1])
 		itsFile := fmt.Sprintf("/proc/%d/root%s", p.PID, s.ConfigPath) // another file, if the server runs in a container
-		if s.WorkingDir == "" || IsSameFile(itsFile, s.ConfigPath) {
+		if s.WorkingDir == "" || fileid.Same(itsFile, s.ConfigPath) {
 			all = append(all, s)
 		}
 	}
@@ -49,7 +50,7 @@ var mainClass = regexp.MustCompile(`^[\w.]+\.(QuorumPeerMain|ZooKeeperServerMain
 // Find returns the server that was started with a zoo.cfg.
 func Find(configPath string) (Server, bool) {
 	for _, s := range Servers() {
-		if IsSameFile(s.ConfigPath, configPath) {
+		if fileid.Same(s.ConfigPath, configPath) {
 			return s, true
 		}
 	}
@@ -61,19 +62,12 @@ func FindByDataDir(dataDir string) (Server, bool) {
 	for _, s := range Servers() {
 		lines, _ := config.ReadProperties(s.ConfigPath) // an unreadable file shows no dataDir
 		for _, setting := range config.ApacheSettings(lines, nil, s.WorkingDir) {
-			if setting.Name == "dataDir" && IsSameFile(setting.Value, dataDir) {
+			if setting.Name == "dataDir" && fileid.Same(setting.Value, dataDir) {
 				return s, true
 			}
 		}
 	}
 	return Server{}, false
-}
-
-// IsSameFile reports whether two paths name one file that exists.
-func IsSameFile(a, b string) bool {
-	one, errA := os.Stat(a)
-	other, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(one, other)
 }
 
 func (s Server) resolve(path string) string {
