@@ -47,8 +47,8 @@ func LocateActiveDirs(dataDir, dataLogDir string, o Options) (Directories, error
 	return h.directories(p), err
 }
 
-// activeGeneration returns the active generation of snapshot and log. The boolean result reports whether the file "current" names
-// it; otherwise it is the first generation by default.
+// activeGeneration returns the active generation of snapshot and log. named reports whether the file "current" names it;
+// otherwise it is the first generation by default.
 func (dd dataDirs) activeGeneration() (p generation, named bool, err error) {
 	if err := dd.checkMounted(); err != nil {
 		return firstGeneration, false, err

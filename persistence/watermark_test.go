@@ -31,12 +31,12 @@ type marked struct {
 	newest  string // directory of the newest segment, kept for use after close
 }
 
-// newMarked writes a data directory with 60 log records, and leaves its log open. If the boolean argument is true, the
-// last records are in a segment that follows a full one.
-func newMarked(t *testing.T, segments bool) *marked {
+// newMarked writes a data directory with 60 log records, and leaves its log open. With fillsSegment, the last records are in
+// a segment that follows a full one.
+func newMarked(t *testing.T, fillsSegment bool) *marked {
 	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallWriteBuffer},
 		records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
-	if segments {
+	if fillsSegment {
 		m.o.SegmentBytes = 8 << 10
 	}
 	require.NoError(m, m.open())

@@ -13,10 +13,10 @@ import (
 // expiryWarningPeriod is how long before a certificate expires the server warns of it.
 const expiryWarningPeriod = 30 * 24 * time.Hour
 
-// certificatesOf returns the certificates whose expiry matters: for a key store, its certificate chains without their
-// roots; for a trust store, its CAs. The boolean argument is true for a key store.
-func certificatesOf(s tlsstore.Store, own bool) (list []*x509.Certificate, err error) {
-	if !own {
+// certificatesOf returns the certificates whose expiry matters: for a key store, its certificate chains without their roots;
+// for a trust store, its CAs.
+func certificatesOf(s tlsstore.Store, isKeyStore bool) (list []*x509.Certificate, err error) {
+	if !isKeyStore {
 		return s.CACertificates()
 	}
 	keys, err := s.Keys()

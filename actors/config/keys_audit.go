@@ -16,13 +16,13 @@ type Audit struct {
 
 const auditName = "zookeeper_audit.log"
 
-// Path returns the path of the audit log. The argument is the default directory, used if the settings name none.
-func (a Audit) Path(logs string) string {
+// Path returns the path of the audit log. It is in defaultDir if the settings name no directory.
+func (a Audit) Path(defaultDir string) string {
 	name := cmp.Or(a.File, auditName)
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(cmp.Or(a.Dir, logs), name)
+	return filepath.Join(cmp.Or(a.Dir, defaultDir), name)
 }
 
 func parseAuditFile(p *parser, e entry) {

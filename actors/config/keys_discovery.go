@@ -88,10 +88,10 @@ func discoveryNames(p *parser, e entry) {
 	p.cfg.Gather.Names = list
 }
 
-// hostPortRule returns a rule that parses host[:port] into field. The second argument is the default port.
-func hostPortRule(field *string, usual int) rule {
+// hostPortRule returns a rule that parses host[:port] into field.
+func hostPortRule(field *string, defaultPort int) rule {
 	return func(p *parser, e entry) {
-		address, err := hostAndPort(e.value, usual)
+		address, err := hostAndPort(e.value, defaultPort)
 		if err != nil {
 			p.invalidValue(e, err.Error())
 			return
@@ -100,13 +100,13 @@ func hostPortRule(field *string, usual int) rule {
 	}
 }
 
-// hostAndPort parses host[:port] and returns host:port. The second argument is the default port.
-func hostAndPort(s string, usual int) (string, error) {
+// hostAndPort parses host[:port] and returns host:port.
+func hostAndPort(s string, defaultPort int) (string, error) {
 	fields, err := membership.SplitHostFields(s)
 	if err != nil {
 		return "", errors.New("invalid address: want a host name or IP address, optionally followed by :port")
 	}
-	port := usual
+	port := defaultPort
 	if len(fields) > 1 && fields[1] != "" {
 		port, err = membership.ParsePort(fields[1])
 		if err != nil {

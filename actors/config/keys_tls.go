@@ -34,9 +34,9 @@ type tlsKeys struct {
 	byAltName                bool // ssl.x509.clientCertIdType=SAN
 }
 
-// storeKeys returns the keyStore.* and trustStore.* keys for one kind of connection. The second argument names the
-// remote side, such as "clients", in the keys' descriptions.
-func storeKeys(in *storePair, whom string) []Key {
+// storeKeys returns the keyStore.* and trustStore.* keys for one kind of connection. remoteSide, such as "clients", appears
+// in the keys' descriptions.
+func storeKeys(in *storePair, remoteSide string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
 		supportedKey("keyStore.location", "",
@@ -47,7 +47,7 @@ func storeKeys(in *storePair, whom string) []Key {
 		supportedKey("keyStore.passwordPath", "",
 			"a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
 		supportedKey("trustStore.location", "",
-			"the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, storeLocationRule(trust)),
+			"the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+remoteSide, storeLocationRule(trust)),
 		supportedKey("trustStore.type", "",
 			"the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
 		supportedKey("trustStore.password", "", "the password of the trust store", password(trust)),
@@ -126,15 +126,15 @@ func revocationKeys(in *storePair, whom string) []Key {
 	}
 }
 
-// checkStore opens a key store or a trust store, and reports errors and expiring certificates. The boolean argument is
-// true for a key store. It does nothing if the parser may not read files.
-func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
+// checkStore opens a key store or a trust store, and reports errors and expiring certificates. It does nothing if the parser
+// may not read files.
+func (p *parser) checkStore(key string, s tlsstore.Store, isKeyStore bool) {
 	e, ok := p.entries[key]
 	if !ok || p.rejected[key] || !p.onDisk || s.Path == "" {
 		return
 	}
 	passwordKey := strings.TrimSuffix(key, "location") + "password"
-	list, err := certificatesOf(s, own)
+	list, err := certificatesOf(s, isKeyStore)
 	if err != nil {
 		_, given := p.entries[passwordKey]
 		if _, byPath := p.entries[passwordKey+"Path"]; !given && !byPath && !p.isKeeperFile && keystore.IsPasswordError(err) {
@@ -146,7 +146,7 @@ func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 	if s.HasTruncatedPEM() {
 		p.warn(e, tlsstore.ErrTruncated.Error()+"; the server starts with the complete blocks, but will refuse to reload this file")
 	}
-	p.warnOfExpiry(e, own, list)
+	p.warnOfExpiry(e, isKeyStore, list)
 }
 
 // checkKeyFile warns about an unencrypted private key that is world-readable.

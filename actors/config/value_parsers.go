@@ -14,11 +14,11 @@ import (
 	"troupe/wire/properties"
 )
 
-// intRule returns a rule that parses an integer within the given bounds into field. The last argument describes the
-// expected value in error messages.
-func intRule(field *int, least, most int, what string) rule {
+// intRule returns a rule that parses an integer within the given bounds into field. expected describes the value in error
+// messages.
+func intRule(field *int, least, most int, expected string) rule {
 	return func(p *parser, e entry) {
-		if v, ok := p.parseInt(e, least, most, what); ok {
+		if v, ok := p.parseInt(e, least, most, expected); ok {
 			*field = v
 		}
 	}
@@ -122,13 +122,13 @@ func (p *parser) address(e entry) (string, bool) {
 }
 
 // parseInt parses the value of e as a decimal or 0x-prefixed integer within the given bounds, like Java's Integer.decode.
-// The last argument describes the expected value in error messages.
-func (p *parser) parseInt(e entry, least, most int, what string) (int, bool) {
+// expected describes the value in error messages.
+func (p *parser) parseInt(e entry, least, most int, expected string) (int, bool) {
 	v, err := parseNumber(e.value)
 	if err == nil && v >= int64(least) && v <= int64(most) {
 		return int(v), true
 	}
-	reason := "want " + what
+	reason := "want " + expected
 	if least > math.MinInt32 {
 		reason += fmt.Sprintf(", from %d to %d", least, most)
 	}

@@ -28,7 +28,7 @@ type LargeTree struct {
 	size int // number of znodes, not counting their parents
 }
 
-// NewLargeTree returns an empty tree. The argument is the data size of each znode, in bytes.
+// NewLargeTree returns an empty tree, whose znodes get valueBytes of data.
 func NewLargeTree(valueBytes int) *LargeTree {
 	return &LargeTree{ValueGenerator: NewValueGenerator(valueBytes)}
 }

@@ -51,8 +51,8 @@ type GrowingTree struct {
 	size   int // number of znodes, not counting their parents
 }
 
-// NewGrowingTree creates the root and the parent znodes of an empty tree. The last argument is the data size of each znode
-// that GrowTo adds, in bytes.
+// NewGrowingTree creates the root and the parent znodes of an empty tree. Each znode that GrowTo adds has valueBytes of
+// data.
 func NewGrowingTree(ctx context.Context, addrs []string, valueBytes int) (*GrowingTree, error) {
 	t := &GrowingTree{addrs: addrs, root: UniqueRoot(), values: NewValueGenerator(valueBytes)}
 	inner := []wire.Request{CreateRequest(t.root, nil)}

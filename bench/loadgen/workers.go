@@ -352,7 +352,7 @@ func (c *workers) runPhases(ctx context.Context, r Measurement, mark func() (tim
 }
 
 // runFor lets the load run for the duration d. It returns early if a session fails or its script ends, and then sets
-// the first result to true.
+// exhausted.
 func (c *workers) runFor(ctx context.Context, d time.Duration) (exhausted bool, err error) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

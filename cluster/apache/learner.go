@@ -45,8 +45,8 @@ func (o *Options) EndsWithCutoverMarker() bool {
 	return len(o.UnappliedTxns) > 0 && isCutoverMarker(o.UnappliedTxns[len(o.UnappliedTxns)-1])
 }
 
-// CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it
-// need not ask the old leader again. The argument is the persisted zxid of the cutover, or 0.
+// CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it need not
+// ask the old leader again. cutover is its persisted zxid, or 0.
 func (o *Options) CutoverCommitted(cutover wire.Zxid) bool {
 	return cutover != 0 && o.LastZxid == cutover && o.EndsWithCutoverMarker()
 }

@@ -67,8 +67,8 @@ func TestElector_SlowServerDoesNotStandBecauseItsLinksWereDown(t *testing.T) {
 	}
 }
 
-// electsAnyone runs an election among servers 1 to 4 of five voters. The arguments are bit sets: of the six links that work,
-// of the servers with one more record, and of the slow servers.
+// electsAnyone runs an election among servers 1 to 4 of five voters. links, longer and slow are bit sets: of the six links
+// that work, of the servers with one more record, and of the slow servers.
 func electsAnyone(links, longer, slow uint32) bool {
 	type delivery struct {
 		to    wire.ServerID

@@ -82,10 +82,10 @@ func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid)
 	return h.StoredData.LastZxid != 0 && h.StoredData.ClusterID == "" && !includes(h.StoredData.LastZxid)
 }
 
-// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log. Its
-// arguments are the last zxid trimmed from this log, this log's last zxid in each epoch, and the standalone log's last
-// zxid. If too much has been trimmed to tell, it returns true, and the leader decides.
-func MayIncludeStandaloneLog(low wire.Zxid, ends []wire.Zxid, last wire.Zxid) bool {
-	reaches := func(end wire.Zxid) bool { return end.Epoch() == last.Epoch() && end >= last }
-	return low.Epoch() > last.Epoch() || reaches(low) || slices.ContainsFunc(ends, reaches)
+// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log. epochEnds
+// has this log's last zxid in each epoch, and standaloneEnd is the standalone log's last zxid. If too much has been trimmed
+// to tell, it returns true, and the leader decides.
+func MayIncludeStandaloneLog(lastTrimmed wire.Zxid, epochEnds []wire.Zxid, standaloneEnd wire.Zxid) bool {
+	reaches := func(end wire.Zxid) bool { return end.Epoch() == standaloneEnd.Epoch() && end >= standaloneEnd }
+	return lastTrimmed.Epoch() > standaloneEnd.Epoch() || reaches(lastTrimmed) || slices.ContainsFunc(epochEnds, reaches)
 }

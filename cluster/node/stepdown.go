@@ -5,8 +5,8 @@ import "time"
 // candidacyPause is how long a server that has stepped down does not stand for election.
 const candidacyPause = 2 * time.Second
 
-// StepDownIfLeader steps down gracefully if this server is the leader, and makes it ineligible for candidacyPause. The argument is true
-// if there is no other server.
+// StepDownIfLeader steps down gracefully if this server is the leader, and makes it ineligible for candidacyPause.
+// standalone is true if there is no other server.
 func (m *Machine) StepDownIfLeader(standalone bool) []Effect {
 	if m.leader != m.o.Self || m.shuttingDown || standalone {
 		return nil

@@ -107,8 +107,8 @@ func (f *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
 	return &peermsg.OpenSessionRequest{JoinAttemptID: f.join, RequestID: f.lastRequestID, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
-// Sync returns a request for the leader's last proposed zxid. The leader's reply becomes an AwaitZxid, which hands the
-// argument back to the caller.
+// Sync returns a request for the leader's last proposed zxid. The leader's reply becomes an AwaitZxid, which hands request
+// back to the caller.
 func (f *Forwarder) Sync(request any) *peermsg.SyncRequest {
 	f.lastRequestID++
 	f.pendingSyncs[f.lastRequestID] = request

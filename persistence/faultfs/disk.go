@@ -185,9 +185,9 @@ func (d *Disk) Crashed() bool {
 	return d.crashed
 }
 
-// countOp counts an operation and returns its injected error. The boolean result is true if the disk crashes at this
-// operation, which may then still take effect. The caller holds d.mu.
-func (d *Disk) countOp(op Op) (half bool, err error) {
+// countOp counts an operation and returns its injected error. crashes is true if the disk crashes at this operation, which
+// may then still take effect. The caller holds d.mu.
+func (d *Disk) countOp(op Op) (crashes bool, err error) {
 	if d.crashed {
 		return false, ErrCrashed
 	}

@@ -101,8 +101,8 @@ type WatermarkTracker struct {
 	buf        []byte
 }
 
-// NewWatermarkTracker returns a WatermarkTracker for the file at path. The last two arguments are the stored watermark, which may
-// be nil, and a template with the Generation and HadMembershipFile to store.
+// NewWatermarkTracker returns a WatermarkTracker for the file at path. found is the stored watermark or nil, and next is a
+// template with the Generation and HadMembershipFile to store.
 func NewWatermarkTracker(path string, o ldb.Options, found *Watermark, next Watermark) *WatermarkTracker {
 	own := o.Files == nil
 	return &WatermarkTracker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, stored: found, current: next}

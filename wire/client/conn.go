@@ -207,20 +207,19 @@ func handshake(socket net.Conn, opts Options) (*wire.ConnectResponse, error) {
 	return hello, nil
 }
 
-// readAnswer reads exactly one frame of at most maxSize bytes, without buffering ahead. The string argument names the
-// request in error messages.
-func readAnswer(socket io.Reader, to string, maxSize uint32) ([]byte, error) {
+// readAnswer reads exactly one frame of at most maxSize bytes, without buffering ahead. requestName is for error messages.
+func readAnswer(socket io.Reader, requestName string, maxSize uint32) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(socket, size[:]); err != nil {
-		return nil, fmt.Errorf("no answer to %s: %w", to, err)
+		return nil, fmt.Errorf("no answer to %s: %w", requestName, err)
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > maxSize {
-		return nil, fmt.Errorf("%w: the server's answer to %s has an invalid length of %d bytes", ErrProtocol, to, n)
+		return nil, fmt.Errorf("%w: the server's answer to %s has an invalid length of %d bytes", ErrProtocol, requestName, n)
 	}
 	frame := make([]byte, n)
 	if _, err := io.ReadFull(socket, frame); err != nil {
-		return nil, fmt.Errorf("no answer to %s: %w", to, err)
+		return nil, fmt.Errorf("no answer to %s: %w", requestName, err)
 	}
 	return frame, nil
 }

@@ -11,8 +11,8 @@ import (
 
 // Login is the client side of a SASL authentication exchange.
 type Login interface {
-	// Step takes the server's last challenge, nil at first, and returns the next response. The boolean result reports
-	// that authentication has succeeded, and that there is nothing to send.
+	// Step takes the server's last challenge, nil at first, and returns the next response. done reports that authentication has
+	// succeeded, and that there is nothing to send.
 	Step(token []byte) (next []byte, done bool, err error)
 }
 

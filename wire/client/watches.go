@@ -100,9 +100,9 @@ func (w *watchRegistry) onFired(e wire.WatchEvent) {
 	}
 }
 
-// setWatchesRequests returns the setWatches2 requests that re-arm all watches after a reconnect. The argument is the client's
-// last seen zxid; the server immediately fires the watches of znodes that have changed since.
-func (w *watchRegistry) setWatchesRequests(seen wire.Zxid) []wire.Request {
+// setWatchesRequests returns the setWatches2 requests that re-arm all watches after a reconnect. The server immediately
+// fires the watches of znodes that have changed since lastSeen.
+func (w *watchRegistry) setWatchesRequests(lastSeen wire.Zxid) []wire.Request {
 	var all []wire.Request
 	var req *wire.SetWatches
 	size := setWatchesBytes
@@ -110,7 +110,7 @@ func (w *watchRegistry) setWatchesRequests(seen wire.Zxid) []wire.Request {
 		for _, path := range slices.Sorted(maps.Keys(set)) {
 			size += 4 + len(path)
 			if size > setWatchesBytes {
-				req = &wire.SetWatches{Kind: wire.OpSetWatches2, Relative: seen}
+				req = &wire.SetWatches{Kind: wire.OpSetWatches2, Relative: lastSeen}
 				all = append(all, req)
 				size = 4 + len(path)
 			}

@@ -46,10 +46,10 @@ func (d Directives) Secret(user, password string) string {
 	return hexMD5(a1)
 }
 
-// Response computes the digest that proves knowledge of the password (RFC 2831). The second argument is "AUTHENTICATE:"
-// for the client's response, and ":" for the server's rspauth.
-func (d Directives) Response(secret, word string) string {
-	return hexMD5(secret + ":" + d["nonce"] + ":" + d["nc"] + ":" + d["cnonce"] + ":auth:" + hexMD5(word+d["digest-uri"]))
+// Response computes the digest that proves knowledge of the password (RFC 2831). a2Prefix is "AUTHENTICATE:" for the
+// client's response, and ":" for the server's rspauth.
+func (d Directives) Response(secret, a2Prefix string) string {
+	return hexMD5(secret + ":" + d["nonce"] + ":" + d["nc"] + ":" + d["cnonce"] + ":auth:" + hexMD5(a2Prefix+d["digest-uri"]))
 }
 
 func hexMD5(s string) string {

@@ -220,11 +220,11 @@ func (r Rules) AnybodyMayClaimRoot() bool {
 	return !r.SuperUsersOnly && r.hidesZnodes() && znode.Permitted(r.RootACL, wire.PermAdmin, nil)
 }
 
-// CanSeePath reports whether a caller may learn that a path exists. The last argument lists the ACLs that restrict reading
-// on the znode and on its ancestors; the caller must pass all of them.
-func (r Rules) CanSeePath(c Caller, closed [][]wire.ACL) bool {
+// CanSeePath reports whether a caller may learn that a path exists. restrictingACLs are those that restrict reading on the
+// znode and on its ancestors; the caller must pass all of them.
+func (r Rules) CanSeePath(c Caller, restrictingACLs [][]wire.ACL) bool {
 	if r.AdmissionRefusal(c) != "" {
 		return false
 	}
-	return r.SkipACL || !slices.ContainsFunc(closed, func(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermRead, c.IDs) })
+	return r.SkipACL || !slices.ContainsFunc(restrictingACLs, func(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermRead, c.IDs) })
 }

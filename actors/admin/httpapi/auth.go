@@ -96,9 +96,9 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 	return http.StatusOK, ""
 }
 
-// accessRules returns the access rules for the tree's current ACLs. For a command that resets statistics, the last argument
-// is its equivalent four-letter word, such as srst; otherwise it is "".
-func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rules {
+// accessRules returns the access rules for the tree's current ACLs. For a command that resets statistics, resetWord is its
+// equivalent four-letter word, such as srst; otherwise it is "".
+func (s *backend) accessRules(d *responder.TreeStats, resetWord string) access.Rules {
 	c := s.o.Info.Config
 	return access.Rules{
 		AuthRequiredByKey:   c.KeyRequiringAuth(),
@@ -111,7 +111,7 @@ func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rule
 		SkipACL:             d.SkipACL,
 		RootACL:             d.RootACL,
 		HasPrivateZnodes:    d.HasPrivateZnodes,
-		StatsResetIsPublic:  resets != "" && s.o.Info.IsWhitelisted(resets),
+		StatsResetIsPublic:  resetWord != "" && s.o.Info.IsWhitelisted(resetWord),
 	}
 }
 
@@ -271,9 +271,8 @@ func (s *authService) saslIDs(user string) []wire.ID {
 }
 
 // throttleLogin rate-limits password guessing for one user from one address. During the backoff even the correct password is
-// refused, because accepting it would tell the attacker which guess was right. id identifies the attempted credential,
-// and the last argument says whether it was correct.
-func (s *authService) throttleLogin(q *commandRequest, user, id string, right bool) (status int, why string) {
+// refused, because accepting it would tell the attacker which guess was right. id identifies the attempted credential.
+func (s *authService) throttleLogin(q *commandRequest, user, id string, isCorrect bool) (status int, why string) {
 	from := s.logins.source(q.Request, user)
 	from.user = user
 	wait := s.logins.remainingDelay(from)
@@ -282,7 +281,7 @@ func (s *authService) throttleLogin(q *commandRequest, user, id string, right bo
 		seconds := strconv.Itoa(int(wait.Seconds()) + 1)
 		q.out.Header().Set("Retry-After", seconds)
 		return http.StatusTooManyRequests, "too many failed authentications from this address: try again in " + seconds + " s"
-	case right:
+	case isCorrect:
 		s.logins.setTrustedCookie(q.out, q.Request, user)
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)

@@ -61,15 +61,14 @@ func (s *commandService) stats(q *commandRequest, o *orderedObject) {
 
 func (s *commandService) connections(_ *commandRequest, o *orderedObject) { s.addConnections(o, true) }
 
-// addConnections adds the client connections to the response. If the last argument is true, each also has its session's
-// statistics.
-func (s *commandService) addConnections(o *orderedObject, whole bool) {
+// addConnections adds the client connections to the response.
+func (s *commandService) addConnections(o *orderedObject, withSessionStats bool) {
 	plain, secure := []orderedObject{}, []orderedObject{}
 	for _, c := range s.o.Info.Metrics.Connections() {
 		if c.TLS.Load() {
-			secure = append(secure, connectionJSON(c, whole))
+			secure = append(secure, connectionJSON(c, withSessionStats))
 		} else {
-			plain = append(plain, connectionJSON(c, whole))
+			plain = append(plain, connectionJSON(c, withSessionStats))
 		}
 	}
 	o.put("connections", plain)

@@ -15,17 +15,16 @@ import (
 )
 
 // PrometheusRegistry returns a registry with all metrics of the server, under the names and types that Apache ZooKeeper
-// uses, and some also under ClickHouse Keeper's names. If the first argument is true, it includes process and memory
-// metrics. The function argument fetches the data tree's statistics, and returns nil while the server does not serve
-// clients.
-func (f *ServerInfo) PrometheusRegistry(process bool, describe func() *responder.TreeStats) *prometheus.Registry {
+// uses, and some also under ClickHouse Keeper's names. describe fetches the data tree's statistics, and returns nil while
+// the server does not serve clients.
+func (f *ServerInfo) PrometheusRegistry(withProcessMetrics bool, describe func() *responder.TreeStats) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	all := withTotalSuffixes(allMetrics)
 	if f.Config.Keeper.Hidden != wire.AllFeatures {
 		all = slices.Concat(all, keeperMetrics)
 	}
 	r.MustRegister(&collector{f, describe, all, descriptions(all)})
-	if process {
+	if withProcessMetrics {
 		r.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), jvmCollector{})
 	}
 	return r

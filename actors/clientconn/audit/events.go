@@ -55,10 +55,10 @@ func (e event) appendLine(lines []byte, deletedEphemeral string) []byte {
 	return append(lines, '\n')
 }
 
-// eventsOfTxn returns the audit events for an applied transaction. The last argument is the OS user that the server runs as.
-func eventsOfTxn(r *appliedTxn, self string) []event {
+// eventsOfTxn returns the audit events for an applied transaction. serverUser is the OS user that the server runs as.
+func eventsOfTxn(r *appliedTxn, serverUser string) []event {
 	if r.Op == wire.OpCloseSession {
-		return ephemeralDeletionEvent(r, self)
+		return ephemeralDeletionEvent(r, serverUser)
 	}
 	if !r.clientIsLocal {
 		return nil

@@ -92,10 +92,10 @@ func Open(o Options) (*Log, error) {
 	return l, nil
 }
 
-// Add logs the audit events of an applied transaction. The last argument says whether the client that sent the request
-// is connected to this server.
-func (l *Log) Add(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool) {
-	l.add(here, eventsOfTxn(&appliedTxn{r, txn, out, here}, l.o.ServerUser)...)
+// Add logs the audit events of an applied transaction. isOwnClient says whether the client that sent the request is
+// connected to this server.
+func (l *Log) Add(r *schema.Record, txn *znode.Txn, out *znode.Outcome, isOwnClient bool) {
+	l.add(isOwnClient, eventsOfTxn(&appliedTxn{r, txn, out, isOwnClient}, l.o.ServerUser)...)
 }
 
 // MarkReload records that the server has replaced its tree. It has not seen the outcome of the writes that were in flight.

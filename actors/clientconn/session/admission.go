@@ -14,13 +14,13 @@ import (
 )
 
 // admit blocks until admission control accepts the next batch of requests, which is a prefix of the given frames, and
-// returns that batch as a message for the session actor. The second argument is the memory reservation of a large
-// request, or nil for ordinary requests. The last one is when the requests were read.
-func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (*Frames, error) {
+// returns that batch as a message for the session actor. large is the memory reservation of a large request, or nil for
+// ordinary requests.
+func (r *reader) admit(frames []connection.Frame, large *upload, readAt time.Time) (*Frames, error) {
 	w := r.window
 	perReply := int(w.replyBytes.Load())
 	n, extra := nextBatchLength(frames, w.BatchCostLimit()*fair.UnitBytes/(fair.UnitBytes+perReply))
-	m := &Frames{ReceivedAt: at, Frames: frames[:n:n], ExtraOps: extra}
+	m := &Frames{ReceivedAt: readAt, Frames: frames[:n:n], ExtraOps: extra}
 	if large != nil { // one credit was already taken when the large request's memory was reserved
 		m.LargeBytes, m.Grants[1] = large.size, large.grant
 		w.ChargeCredits(n + extra - 1)
@@ -29,7 +29,7 @@ func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (
 	}
 	b := r.summarizeBatch(m)
 	b.ReplyCost = (b.Requests - b.Writes) * perReply / fair.UnitBytes
-	a, ok := w.Admit(b, at)
+	a, ok := w.Admit(b, readAt)
 	if ok && a.Overdue {
 		m.Frames, m.ExtraOps = frames[:1:1], max(wire.Cost(frames[0].Request)-1, 0)
 		w.ReleaseCredits(n + extra - 1 - m.ExtraOps)

@@ -204,12 +204,11 @@ func (s *Session) dropOutstanding(n int) {
 	}
 }
 
-// observeLatency records the latency of n requests that arrived together. The last argument is how many of them are
-// writes.
-func (s *Session) observeLatency(now, came time.Time, n, updates int) {
+// observeLatency records the latency of n requests that arrived together, including the writes.
+func (s *Session) observeLatency(now, arrived time.Time, n, writes int) {
 	s.o.Stats.LastReply.Store(now.UnixMilli())
-	s.o.Metrics.Latency.Observe(now.Sub(came), n, updates)
-	s.o.Stats.Latency.Observe(now.Sub(came), n)
+	s.o.Metrics.Latency.Observe(now.Sub(arrived), n, writes)
+	s.o.Stats.Latency.Observe(now.Sub(arrived), n)
 }
 
 func isEvent(r *wire.Reply) bool {

@@ -26,13 +26,13 @@ const (
 // SessionTimeouts are sessions of the old ensemble, with their timeouts in milliseconds.
 type SessionTimeouts map[wire.SessionID]int32
 
-// overdueSession returns a session that the old ZooKeeper ensemble should have expired by now, or 0 if there is none. The
-// argument is the time since the new servers stopped renewing these sessions, so the client of such a session must be
+// overdueSession returns a session that the old ZooKeeper ensemble should have expired by now, or 0 if there is none.
+// unrenewedFor is the time since the new servers stopped renewing these sessions, so the client of such a session must be
 // connected to an old server.
-func (s SessionTimeouts) overdueSession(alone time.Duration) wire.SessionID {
+func (s SessionTimeouts) overdueSession(unrenewedFor time.Duration) wire.SessionID {
 	for id, timeout := range s {
 		if !apache.IsMarkerSession(id, apache.MarkerCutover) && !apache.IsMarkerSession(id, apache.MarkerBecomeVoter) &&
-			alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
+			unrenewedFor > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
 			return id
 		}
 	}

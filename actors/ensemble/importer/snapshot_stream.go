@@ -37,9 +37,9 @@ func StreamSnapshot(to io.Writer, e snapshot.Reader) error {
 }
 
 // snapshotZnodes iterates over all znodes of an exported checkpoint, in byte order of their paths. It adds the built-in
-// znodes, which a checkpoint contains only if they have changed. Equal ACLs share one pointer, even across iterations.
-// A read error is stored in the second argument.
-func snapshotZnodes(e snapshot.Reader, unread *error) iter.Seq2[string, *schema.Znode] {
+// znodes, which a checkpoint contains only if they have changed. Equal ACLs share one pointer, even across iterations. A
+// read error is stored in readErr.
+func snapshotZnodes(e snapshot.Reader, readErr *error) iter.Seq2[string, *schema.Znode] {
 	lists := make(map[string]*[]wire.ACL)
 	var last *[]wire.ACL
 	return func(yield func(string, *schema.Znode) bool) {
@@ -94,7 +94,7 @@ func snapshotZnodes(e snapshot.Reader, unread *error) iter.Seq2[string, *schema.
 			err = fill("")
 		}
 		if err != nil && err != errStopIteration {
-			*unread = err
+			*readErr = err
 		}
 	}
 }

@@ -22,9 +22,9 @@ const (
 // errAbandoned stops the producer after the consumer has failed.
 var errAbandoned = errors.New("loading of the checkpoint was cancelled")
 
-// pipeline runs the producer read in a goroutine, and passes each item to the consumer use, in order. The producer
-// emits an item by calling its argument with the item and its size.
-func pipeline[T any](read func(hand func(item T, bytes int) error) error, use func(*T) error) error {
+// pipeline runs the producer read in a goroutine, and passes each item to the consumer use, in order. The producer calls
+// emit with each item and its size.
+func pipeline[T any](read func(emit func(item T, bytes int) error) error, use func(*T) error) error {
 	batches := make(chan []T, batchesAhead)
 	stop := make(chan struct{})
 	var unread error

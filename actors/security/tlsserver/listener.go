@@ -42,10 +42,9 @@ type accepted struct {
 	err  error
 }
 
-// Listen wraps ln in a TLS Listener, whose Close also closes ln. The boolean argument enables port unification, which
-// accepts plaintext clients, too.
-func (t *Policy) Listen(ln net.Listener, both bool, log *disconnects.Log, counts *metrics.Traffic) *Listener {
-	l := &Listener{Listener: ln, policy: t, unified: both, log: log, traffic: counts, pending: newPending(t.settings.Handshakes),
+// Listen wraps ln in a TLS Listener, whose Close also closes ln. With unifiesPort, it accepts plaintext clients, too.
+func (t *Policy) Listen(ln net.Listener, unifiesPort bool, log *disconnects.Log, counts *metrics.Traffic) *Listener {
+	l := &Listener{Listener: ln, policy: t, unified: unifiesPort, log: log, traffic: counts, pending: newPending(t.settings.Handshakes),
 		ready: make(chan accepted), closed: make(chan struct{})}
 	go l.run()
 	return l

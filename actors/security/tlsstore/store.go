@@ -52,8 +52,8 @@ func (s Store) CACertificates() ([]*x509.Certificate, error) {
 	return openStore(s, keystore.ReadCACertificates, "ca.crt")
 }
 
-// openStore reads a key store or trust store. The last argument lists the files to read if the store is a directory.
-func openStore[T any](s Store, read func(data []byte, password string) ([]T, error), inFolder ...string) ([]T, error) {
+// openStore reads a key store or trust store. namesInDir are the files to read if the store is a directory.
+func openStore[T any](s Store, read func(data []byte, password string) ([]T, error), namesInDir ...string) ([]T, error) {
 	password := string(s.Password)
 	if s.PasswordPath != "" {
 		var err error
@@ -63,7 +63,7 @@ func openStore[T any](s Store, read func(data []byte, password string) ([]T, err
 		}
 	}
 	var data []byte
-	for _, path := range s.partPaths(inFolder...) {
+	for _, path := range s.partPaths(namesInDir...) {
 		part, err := ReadPEM(path)
 		if err == nil && s.strict {
 			err = checkPEM(part)
@@ -81,16 +81,16 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// partPaths returns the paths of the files that make up the store. The arguments are the file names to use if the store is
-// a directory.
-func (s Store) partPaths(inFolder ...string) (paths []string) {
+// partPaths returns the paths of the files that make up the store. namesInDir are the file names to use if the store is a
+// directory.
+func (s Store) partPaths(namesInDir ...string) (paths []string) {
 	if s.KeyPath != "" {
 		paths = append(paths, s.KeyPath)
 	}
 	if !isFolder(s.Path) {
 		return append(paths, s.Path)
 	}
-	for _, name := range inFolder {
+	for _, name := range namesInDir {
 		paths = append(paths, filepath.Join(s.Path, name))
 	}
 	return paths

@@ -14,13 +14,13 @@ type RequestLatency struct {
 	Updates Timer // latency of writes
 }
 
-// Observe records the latency d for n requests. The last argument is how many of them were writes.
-func (r *RequestLatency) Observe(d time.Duration, n, updates int) {
-	if n > updates {
-		r.Reads.Observe(d, n-updates)
+// Observe records the latency d for n requests, including the writes.
+func (r *RequestLatency) Observe(d time.Duration, n, writes int) {
+	if n > writes {
+		r.Reads.Observe(d, n-writes)
 	}
-	if updates > 0 {
-		r.Updates.Observe(d, updates)
+	if writes > 0 {
+		r.Updates.Observe(d, writes)
 	}
 }
 

@@ -46,11 +46,10 @@ type TraceSampler struct {
 	tracedExported int   // requests of clients' traces exported in the current second
 }
 
-// Start enables tracing. Slow requests are exported, and so is a random 1/N of all requests, where N is the first
-// argument.
-func (t *TraceSampler) Start(one int, export func(TracedRequest)) {
+// Start enables tracing. Slow requests are exported, and so is a random 1/oneIn of all requests.
+func (t *TraceSampler) Start(oneIn int, export func(TracedRequest)) {
 	t.export.Store(&export)
-	t.sampleOneIn.Store(int64(one))
+	t.sampleOneIn.Store(int64(oneIn))
 }
 
 // ShouldExport reports whether a request should be exported.

@@ -28,8 +28,10 @@ var Workloads = []Workload{Get, Set, Create, Mixed}
 
 const mixedPrefix = "mixed"
 
-// MixedWorkload is a random mix of get and set. The argument is the share of reads in percent.
-func MixedWorkload(reads int) Workload { return Workload(fmt.Sprintf("%s:%d", mixedPrefix, reads)) }
+// MixedWorkload is a random mix of get and set.
+func MixedWorkload(readPercent int) Workload {
+	return Workload(fmt.Sprintf("%s:%d", mixedPrefix, readPercent))
+}
 
 // ReadPercent is the percentage of reads of a mix; false for other workloads.
 func (w Workload) ReadPercent() (percent int, mixed bool) {

@@ -11,8 +11,8 @@ import (
 // Driver runs workloads against servers that the caller has started.
 type Driver struct{ t *target }
 
-// NewDriver creates the znodes from which the workloads choose, and returns a driver for them. The last two arguments
-// are the number of znodes and the data size of each in bytes.
+// NewDriver creates the znodes from which the workloads choose, and returns a driver for them. There are keys znodes, with
+// valueBytes of data each.
 func NewDriver(ctx context.Context, addrs []string, keys, valueBytes int) (*Driver, error) {
 	t := &target{addrs: addrs, data: newDataset(loadgen.UniqueRoot(), loadgen.NewKeyChooser(keys, 0), valueBytes, warmupConcurrency.Sessions)}
 	return &Driver{t}, loadgen.Execute(ctx, addrs, t.data.setUpScript())

@@ -49,7 +49,7 @@ func (w *OptionErrors) CheckList(what string, values []int, low, high int) {
 // Err returns all errors as one error in the command line, or nil if there are none.
 func (w OptionErrors) Err() error { return Usage(errors.Join(w...)) }
 
-// CheckNames adds an error for each name that is unknown or repeated. The last argument is appended to each message.
+// CheckNames adds an error for each name that is unknown or repeated. hint is appended to each message.
 func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, hint string) {
 	for i, name := range names {
 		if !slices.Contains(known, name) || slices.Contains(names[:i], name) {

@@ -65,8 +65,7 @@ func Defaults(targets []string, rounds int) Options {
 	return Options{Targets: slices.Clone(targets), Rounds: rounds, JVMHeap: "1g", Progress: io.Discard}
 }
 
-// Validate appends an error to the given list for each invalid option. The last argument lists the targets that the
-// benchmark supports.
+// Validate appends an error to errs for each invalid option. knownTargets are those that the benchmark supports.
 func (o *Options) Validate(errs *report.OptionErrors, knownTargets []string) {
 	errs.CheckRange("rounds", o.Rounds, 1, MaxRounds)
 	report.CheckNames(errs, "target", o.Targets, knownTargets, "")

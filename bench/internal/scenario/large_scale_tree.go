@@ -50,9 +50,9 @@ func runLargeTree(ctx context.Context, w *RunEnv) (results []Result, err error) 
 	return results, nil
 }
 
-// measureTree grows the tree to n znodes, and measures memory, disk space, write costs and restart time. The last two
-// arguments are baselines: the empty server's memory, and the costs of treeWrites in a small tree.
-func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, empty int64, small []float64) (results []Result, err error) {
+// measureTree grows the tree to n znodes, and measures memory, disk space, write costs and restart time. emptyMemory and
+// smallTreeCosts are baselines: the empty server's memory, and the costs of treeWrites in a small tree.
+func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, emptyMemory int64, smallTreeCosts []float64) (results []Result, err error) {
 	s, added := w.Servers[0], n-tree.Len()
 	add := func(what, unit string, value float64) {
 		results = append(results, Result{fmt.Sprintf("%d znodes: %s", n, what), unit, value})
@@ -73,7 +73,7 @@ func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int
 		}
 		add("CPU time to create one", "us", microsEach(spent, added))
 	}
-	add("memory of each", "B", float64(usage.MemoryBytes-empty)/float64(n))
+	add("memory of each", "B", float64(usage.MemoryBytes-emptyMemory)/float64(n))
 	add("disk space of each", "B", float64(usage.DiskBytes)/float64(n))
 	costs, err := w.writeCosts(ctx, tree)
 	if err != nil {
@@ -81,7 +81,7 @@ func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int
 	}
 	for i, load := range treeWrites {
 		add("CPU time of "+load.name, "us", costs[i])
-		add(load.name+" "+ofSmallTree, "times", costs[i]/max(small[i], 1e-3))
+		add(load.name+" "+ofSmallTree, "times", costs[i]/max(smallTreeCosts[i], 1e-3))
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()

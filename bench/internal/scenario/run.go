@@ -80,11 +80,10 @@ func (o *Options) runOnce(ctx context.Context, s Scenario, target string) (resul
 	return results, err
 }
 
-// startServers starts a target's servers, with no connection limit and otherwise default settings. If the last argument is
-// true, they log their garbage collections. The returned function kills them and, unless the run has failed, removes
-// their data.
-func (o *Options) startServers(ctx context.Context, target string, collector bool) (w *RunEnv, end func(succeeded bool) error, err error) {
-	w = &RunEnv{Options: *o, Target: target, logsGC: collector}
+// startServers starts a target's servers, with no connection limit and otherwise default settings. The returned function
+// kills them and, unless the run has failed, removes their data.
+func (o *Options) startServers(ctx context.Context, target string, logsGC bool) (w *RunEnv, end func(succeeded bool) error, err error) {
+	w = &RunEnv{Options: *o, Target: target, logsGC: logsGC}
 	w.Dir = filepath.Join(o.Dir, target)
 	kill, err := w.start(ctx)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 const privateNetworkEnv = "TROUPE_PRIVATE_NETWORK"
 
 // Private re-executes this program, with the same arguments, in a new network namespace. It waits for that child
-// process and returns its exit status. In the child, Private returns at once, and its first result is true. It returns
+// process and returns its exit status. In the child, Private returns at once, and inside is true. It returns
 // an error if this machine does not allow such a namespace.
 func Private() (inside bool, status int, err error) {
 	if os.Getenv(privateNetworkEnv) != "" {

@@ -129,12 +129,12 @@ func lines(ids ...int) (all []string) {
 // wildcard returns a server's own line, as a Compose file has it.
 func wildcard(id int) string { return fmt.Sprintf("server.%d=0.0.0.0:2888:3888;2181", id) }
 
-// start starts or restarts the server on a machine. The last arguments override lines of the list.
-func (c *compose) start(machine, id int, list []string, own ...string) {
+// start starts or restarts the server on a machine. overrides replace lines of the list.
+func (c *compose) start(machine, id int, list []string, overrides ...string) {
 	c.Helper()
 	c.kill(machine)
 	c.write(machine, "data/myid", fmt.Sprint(id))
-	config := servers.MergeConfig(append([]string{"initLimit=10", "syncLimit=20", "peerTimeout=10000"}, c.config...), servers.MergeConfig(list, own))
+	config := servers.MergeConfig(append([]string{"initLimit=10", "syncLimit=20", "peerTimeout=10000"}, c.config...), servers.MergeConfig(list, overrides))
 	s, err := servers.Start(wait.WithTimeout(c, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: c.file(machine, ""),
 		Host: lan.IP(machine), Port: 2181, Config: config, EnterNamespace: c.enter(machine), WaitOnlyForPort: true})
 	require.NoError(c, err)

@@ -136,8 +136,7 @@ func (c *cluster) newest(s *servers.Server, f file) (path string, content []byte
 	return slices.Max(paths), content
 }
 
-// damage applies a fault to one file of a stopped server. The optional arguments are earlier contents of that file,
-// oldest first.
+// damage applies a fault to one file of a stopped server. versions are earlier contents of that file, oldest first.
 func (c *cluster) damage(s *servers.Server, f file, fault fault, versions ...[]byte) {
 	c.Helper()
 	path, b := c.newest(s, f)

@@ -218,8 +218,8 @@ func (e *ensemble) elections(i int) int {
 	return strings.Count(e.log(i), "the ensemble has a leader; serving clients")
 }
 
-// rejoins waits until a restarted server serves again. The second argument is the server's election count from before
-// it went down. The server usually follows, but may have won another election.
+// rejoins waits until a restarted server serves again. elections is the server's election count from before it went down.
+// The server usually follows, but may have won another election.
 func (e *ensemble) rejoins(i, elections int) {
 	e.Helper()
 	wait.Within(e.T, waitTimeout, fmt.Sprintf("server.%d is back", i+1), func() bool {

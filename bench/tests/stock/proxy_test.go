@@ -116,8 +116,7 @@ func (p *proxy) cut() {
 	p.conns = nil
 }
 
-// refuse makes the proxy close the client's connections and reject new ones, or, if the argument is false, accept them
-// again.
+// refuse makes the proxy close the client's connections and reject new ones, or, if shut is false, accept them again.
 func (p *proxy) refuse(shut bool) {
 	p.mu.Lock()
 	p.shut = shut

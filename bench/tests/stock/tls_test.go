@@ -49,9 +49,8 @@ func startTLS(t *testing.T) *tlsFixture {
 	return &tlsFixture{t, dir, port}
 }
 
-// java returns the zkCli command for a key store. The boolean makes zkCli verify the server's host name, which does not
-// match its certificate.
-func (r *tlsFixture) java(ctx context.Context, store string, named bool, command ...string) *exec.Cmd {
+// java returns the zkCli command for a key store. The server's host name does not match its certificate.
+func (r *tlsFixture) java(ctx context.Context, store string, verifiesHostName bool, command ...string) *exec.Cmd {
 	password := "-Dzookeeper.ssl.keyStore.password=" + certtest.Password
 	if strings.HasSuffix(store, ".pem") {
 		password = "-Dnone" // given a password, Java would treat the key as encrypted
@@ -59,7 +58,7 @@ func (r *tlsFixture) java(ctx context.Context, store string, named bool, command
 	return exec.CommandContext(ctx, "java", append([]string{"-cp", servertest.ClassPath(r.t), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=info", "-Dzookeeper.client.secure=true",
 		"-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-		fmt.Sprintf("-Dzookeeper.ssl.hostnameVerification=%t", named), "-Dzookeeper.ssl.keyStore.location=" + filepath.Join(r.dir, store), password,
+		fmt.Sprintf("-Dzookeeper.ssl.hostnameVerification=%t", verifiesHostName), "-Dzookeeper.ssl.keyStore.location=" + filepath.Join(r.dir, store), password,
 		"-Dzookeeper.ssl.trustStore.location=" + filepath.Join(r.dir, "trust.jks"), "-Dzookeeper.ssl.trustStore.password=" + certtest.Password,
 		"org.apache.zookeeper.ZooKeeperMain", "-server", "localhost:" + r.port}, command...)...)
 }

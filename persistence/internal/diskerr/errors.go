@@ -74,10 +74,10 @@ const UseBackupAdvice = "If these files were copied from a running server, use '
 // NewDamageError returns an ErrDamaged for dir.
 func NewDamageError(dir string, cause error) error { return &DamageError{dir, cause} }
 
-// NewerFormat returns an ErrNewerFormat for a directory. The second argument describes the format that was found.
-func NewerFormat(dir, found string) error {
+// NewerFormat returns an ErrNewerFormat for a directory.
+func NewerFormat(dir, foundFormat string) error {
 	return &operatorError{fmt.Sprintf("data directory %s was written by a newer version (%s): "+
-		"run that version, or a later one", dir, found), []error{ErrNewerFormat}, nil}
+		"run that version, or a later one", dir, foundFormat), []error{ErrNewerFormat}, nil}
 }
 
 // WriteFailed returns an ErrWriteFailed for dir. It also matches ErrDiskFull if cause is a full disk, and ErrDamaged if

@@ -86,13 +86,12 @@ func (f *WriteFailure) Record(err error) {
 	}
 }
 
-// NewDisk wraps a LevelDB storage. The last argument is the expected size of a journal in bytes, which determines the
-// preallocation step.
-func NewDisk(s storage.Storage, failed *WriteFailure, journal int) (*Disk, error) {
+// NewDisk wraps a LevelDB storage. journalBytes is the expected size of a journal, which determines the preallocation step.
+func NewDisk(s storage.Storage, failed *WriteFailure, journalBytes int) (*Disk, error) {
 	if failed == nil {
 		failed = new(WriteFailure)
 	}
-	d := &Disk{Storage: s, failure: failed, preallocateBytes: min(PreallocateBytes, int64(journal)/journalPart),
+	d := &Disk{Storage: s, failure: failed, preallocateBytes: min(PreallocateBytes, int64(journalBytes)/journalPart),
 		sizes: make(map[storage.FileDesc]int64), journalSizes: make(map[storage.FileDesc]int64)}
 	d.dir, _ = s.(dirSyncer)
 	fds, err := s.List(storage.TypeAll)

@@ -181,8 +181,8 @@ func (t *Tree) applyWithPreImage(c *Change, onEvent func(*Event)) {
 	}
 }
 
-// ApplyTxnIncrementally is like ApplyTxn, for a Txn with many changes. It calls pause between changes, and passes each
-// watch event to the last argument. Until it returns, readers see the tree as it was before the record.
+// ApplyTxnIncrementally is like ApplyTxn, for a Txn with many changes. It calls pause between changes, and passes each watch
+// event to onEvent. Until it returns, readers see the tree as it was before the record.
 func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, onEvent func(*Event)) {
 	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {

@@ -170,9 +170,9 @@ func (t *Tree) countUpTo(n slab.NodeID, limit int) int {
 	return count
 }
 
-// ListRecursive passes the descendants of a path to its last argument, in batches and breadth first, until that
-// callback returns false. It skips a subtree if the ACL predicate rejects the ACL of the subtree's root. The tree must
-// not change meanwhile, and no incremental apply may be in progress.
+// ListRecursive passes the descendants of a path to emit, in batches and breadth first, until emit returns false. It skips a
+// subtree if canRead rejects the ACL of the subtree's root. The tree must not change meanwhile, and no incremental apply may
+// be in progress.
 func (t *Tree) ListRecursive(path string, pause YieldFunc, canRead func(*[]wire.ACL) bool, emit func(wire.PathList) (more bool)) {
 	type parent struct {
 		n    slab.NodeID

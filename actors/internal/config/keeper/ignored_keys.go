@@ -62,9 +62,9 @@ var ignoredKeys = []ignoredKeyGroup{
 	{SeverityWarning, "the setting does not apply to Troupe", "*", ""},
 }
 
-// reportUnread warns about, or refuses, a Keeper setting that the translation did not use. The boolean argument is true
-// if the element repeats an earlier sibling's name.
-func (t *translator) reportUnread(s setting, again bool) {
+// reportUnread warns about, or refuses, a Keeper setting that the translation did not use. isRepeated is true if the element
+// repeats an earlier sibling's name.
+func (t *translator) reportUnread(s setting, isRepeated bool) {
 	path := genericPath(s.path)
 	row := ignoredKeys[slices.IndexFunc(ignoredKeys, func(r ignoredKeyGroup) bool {
 		return slices.ContainsFunc(strings.Fields(r.keys), func(key string) bool {
@@ -76,7 +76,7 @@ func (t *translator) reportUnread(s setting, again bool) {
 	case slices.Contains(strings.Fields(row.harmlessValues), strings.ToLower(s.Text)):
 	case row.severity == SeverityRefused:
 		t.refuse(t.entry(s), row.reason)
-	case again:
+	case isRepeated:
 		t.warn(t.entry(s), "ignored: only the first element with this name is used")
 	default:
 		t.warn(t.entry(s), "ignored: "+row.reason)

@@ -124,9 +124,9 @@ func (t *translator) httpsControl() {
 	t.Settings.HTTPS = h
 }
 
-// translateStores translates the key store and trust store into the zoo.cfg keys with the given prefix. The last argument is
-// true if the peer must present a certificate, which makes the trust store mandatory.
-func (t *translator) translateStores(prefix string, authorities setting, proves bool) {
+// translateStores translates the key store and trust store into the zoo.cfg keys with the given prefix. needsPeerCert makes
+// the trust store mandatory.
+func (t *translator) translateStores(prefix string, authorities setting, needsPeerCert bool) {
 	own := t.firstPresent(CertificateFilePath, openSSL+"privateKeyFile")
 	t.copySetting(prefix+"keyStore.location", own)
 	t.copySetting(prefix+"keyStore.password", t.readChild(t.get(openSSL+"privateKeyPassphraseHandler"), "options.password"))
@@ -134,7 +134,7 @@ func (t *translator) translateStores(prefix string, authorities setting, proves 
 	if !own.exists() {
 		t.reportMissing(own.path, prefix+"keyStore.location", "not set; for TLS it must name a file with this server's certificates")
 	}
-	if !authorities.exists() && proves {
+	if !authorities.exists() && needsPeerCert {
 		t.reportMissing(authorities.path, prefix+"trustStore.location",
 			"not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
 				"so it must name a file with the CA certificates; the system's CAs are not trusted")

@@ -120,10 +120,10 @@ func (t *translator) entry(s setting) Entry {
 	return Entry{KeeperKey: s.path, KeeperValue: s.Text, ZooCfgKey: s.path, Value: s.Text, File: s.File, Line: s.Line}
 }
 
-// setKey sets a zoo.cfg key, replacing any earlier value. The last argument is the Keeper setting that the value derives
-// from, to which messages will refer.
-func (t *translator) setKey(name, value string, because setting) {
-	e := t.entry(because)
+// setKey sets a zoo.cfg key, replacing any earlier value. origin is the Keeper setting that the value derives from, to which
+// messages will refer.
+func (t *translator) setKey(name, value string, origin setting) {
+	e := t.entry(origin)
 	e.ZooCfgKey, e.Value = name, value
 	t.ZooCfgEntries = append(slices.DeleteFunc(t.ZooCfgEntries, func(earlier Entry) bool { return earlier.ZooCfgKey == name }), e)
 }

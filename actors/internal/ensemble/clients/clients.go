@@ -21,8 +21,7 @@ type Clients struct {
 	localSessions *LocalSessions // the server's local sessions; nil unless this leader or follower owns them
 }
 
-// New returns the Clients for one period of leading or following. join identifies this server's connection to the
-// leader, and the last argument enables local sessions.
+// New returns the Clients for one period of leading or following. join identifies this server's connection to the leader.
 func New(join peermsg.JoinAttemptID, tree *actor.PID, localSessionsEnabled bool) *Clients {
 	return &Clients{Clients: sessions.NewClients(join, localSessionsEnabled), tree: tree}
 }

@@ -97,15 +97,15 @@ type attribute struct {
 	Values asn1.RawValue `asn1:"set"`
 }
 
-// openPKCS12 parses a store that the pkcs12 library has failed to read. The last argument is the library's error; if it
-// indicates a wrong password, openPKCS12 returns errPassword.
-func openPKCS12(data []byte, password string, refused error) (*pkcs12Contents, error) {
-	if errors.Is(refused, pkcs12.ErrIncorrectPassword) || errors.Is(refused, pkcs12.ErrDecryption) {
+// openPKCS12 parses a store that the pkcs12 library has failed to read. If libraryErr indicates a wrong password, openPKCS12
+// returns errPassword.
+func openPKCS12(data []byte, password string, libraryErr error) (*pkcs12Contents, error) {
+	if errors.Is(libraryErr, pkcs12.ErrIncorrectPassword) || errors.Is(libraryErr, pkcs12.ErrDecryption) {
 		return nil, errPassword
 	}
 	s, err := readSafe(data, password)
 	if err != nil {
-		return nil, fmt.Errorf("the file is not a readable PKCS12 store: %w (%w)", refused, err)
+		return nil, fmt.Errorf("the file is not a readable PKCS12 store: %w (%w)", libraryErr, err)
 	}
 	return s, nil
 }

@@ -92,10 +92,9 @@ func (s *Service) NewSASLServer() sasl.Server { return &acceptor{service: s} }
 // be replayed at the admin server.
 var seenAuthenticators replayCache
 
-// verify decrypts a client's Kerberos ticket, and returns the client's principal. The boolean argument is true for an
-// HTTP client.
-func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
-	key, err := s.decryptionKey(&req.Ticket, web)
+// verify decrypts a client's Kerberos ticket, and returns the client's principal.
+func (s *Service) verify(req *messages.APReq, isHTTPClient bool) (string, error) {
+	key, err := s.decryptionKey(&req.Ticket, isHTTPClient)
 	if err != nil {
 		return "", err
 	}

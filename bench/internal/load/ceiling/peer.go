@@ -21,8 +21,8 @@ const (
 )
 
 // ServePeer runs a replica of the baseline server's journal. It accepts one server at a time, and writes that server's
-// batches to a file in dir, whose size in bytes is the second argument. It returns when the listener is closed or the
-// journal fails. Batches that arrive during an fsync share the next one.
+// batches to a file of journalBytes in dir. It returns when the listener is closed or the journal fails. Batches that arrive
+// during an fsync share the next one.
 func ServePeer(dir string, journalBytes int64, l net.Listener) error {
 	j, err := openJournal(dir, journalBytes)
 	if err != nil {

@@ -223,9 +223,8 @@ func (t *terminal) Write(text []byte) (int, error) {
 	return len(text), err
 }
 
-// draw redraws the line that is being edited. It prints the first argument above the line, and the second at the
-// cursor.
-func (t *terminal) draw(above, mark string) error {
+// draw redraws the line that is being edited. It prints the text above before the line, and atCursor at the cursor.
+func (t *terminal) draw(above, atCursor string) error {
 	var b strings.Builder
 	b.WriteString(cursorUp(t.row) + "\r\x1b[J" + above)
 	before, after := t.visible()
@@ -235,7 +234,7 @@ func (t *terminal) draw(above, mark string) error {
 		row = t.writeText(&b, before)
 	}
 	t.row = row
-	b.WriteString(mark)
+	b.WriteString(atCursor)
 	_, err := t.out.WriteString(b.String())
 	return err
 }

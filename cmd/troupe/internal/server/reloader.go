@@ -63,7 +63,7 @@ type reloader struct {
 	reloadPending bool
 }
 
-// start watches for SIGHUP and for changed credential files until the returned function is called. Its argument is the
+// start watches for SIGHUP and for changed credential files until the returned function is called. loaded is the
 // configuration that the server started with.
 func (r *reloader) start(loaded *config.Config) (end func()) {
 	r.active, r.valuesAtStart, r.watchedFiles = *loaded, restartOnlyValues(r.path), loaded.CredentialFiles

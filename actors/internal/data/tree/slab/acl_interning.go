@@ -33,13 +33,12 @@ const (
 	maxListBytes    = 4 << 20
 )
 
-// intern interns an ACL, increments its reference count, and returns its slot; drop undoes that. If the table is full,
-// it returns the encoded ACL instead, which is valid until the next call. The second argument is a hint: the slot to
-// try first.
-func (a *aclTable) intern(list *[]wire.ACL, of uint16) (place uint16, packed []byte) {
-	if int(of) < len(a.lists) && a.lists[of].list == list {
-		a.lists[of].refCount++
-		return of, nil
+// intern interns an ACL, increments its reference count, and returns its slot; drop undoes that. If the table is full, it
+// returns the encoded ACL instead, which is valid until the next call. It tries likelySlot first.
+func (a *aclTable) intern(list *[]wire.ACL, likelySlot uint16) (place uint16, packed []byte) {
+	if int(likelySlot) < len(a.lists) && a.lists[likelySlot].list == list {
+		a.lists[likelySlot].refCount++
+		return likelySlot, nil
 	}
 	if list == a.lastList {
 		a.lists[a.lastSlot].refCount++

@@ -102,7 +102,7 @@ func readNotices(r io.Reader) <-chan startupNotice {
 }
 
 // awaitReady reads the server's startup notices until the server is ready. After the wait duration, it returns as soon as
-// the server has locked the data directory. The first result reports whether the server has that lock. The server's warning
+// the server has locked the data directory. holds reports whether the server has that lock. The server's warning
 // and console are stored in the result.
 func awaitReady(told <-chan startupNotice, wait time.Duration, result *LaunchResult) (holds, ready bool, err error) {
 	late, stuck := time.After(wait), time.After(wait+2*killedTimeout)

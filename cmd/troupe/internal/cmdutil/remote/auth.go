@@ -29,7 +29,7 @@ type AuthFlags struct {
 	fileFlag    *pflag.Flag // carries the FailureHint; nil if no command has these flags
 }
 
-// Bind adds the flags to a command. The string argument is help text that says what the credentials are for.
+// Bind adds the flags to a command. about is help text that says what the credentials are for.
 func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
 	cmd.Flags().StringArrayVar(&a.Credentials, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
 	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with credentials in the format of --auth, one per line; or set $"+AuthEnvVar)

@@ -162,7 +162,7 @@ func (c *ConfigFile) LoadFullOrPartial() (*config.Config, error) {
 const fullLoadTimeout = 10 * time.Second
 
 // LoadAsAnyUser loads a zoo.cfg even if this OS user cannot read the server's dataDir and secret files, which a user
-// with credentials does not need. It then loads only some settings. The second result is the error of the full load,
+// with credentials does not need. It then loads only some settings. unread is the error of the full load,
 // which may explain a later failure.
 func LoadAsAnyUser(ctx context.Context, path string) (cfg *config.Config, unread, err error) {
 	found, _, unread := config.LoaderOf(ctx).Load(path)

@@ -11,12 +11,11 @@ import (
 	"troupe/actors/security/sasl/kerberos"
 )
 
-// kerberosLogin returns the Kerberos client for a server: the user's own, as 'troupe cli' configures it, or else one
-// with the server's keytab. It returns nil if there is neither. The boolean argument says whether cfg is that server's
-// own zoo.cfg.
-func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, error) {
+// kerberosLogin returns the Kerberos client for a server: the user's own, as 'troupe cli' configures it, or else one with
+// the server's keytab. It returns nil if there is neither. isServersConfig says whether cfg is that server's own zoo.cfg.
+func kerberosLogin(cfg *config.Config, isServersConfig bool) (config.SASLClientFactory, error) {
 	k, java := cfg.Secure.Login.Kerberos, config.ClientSystemProperties(os.Getenv("ZOOCFGDIR"))
-	if k != nil && own && java["zookeeper.server.principal"] == "" {
+	if k != nil && isServersConfig && java["zookeeper.server.principal"] == "" {
 		java["zookeeper.server.principal"] = k.Principal
 	}
 	login, err := config.ClientSASL(java)
@@ -29,7 +28,7 @@ func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, erro
 	}
 	return func(server string) (sasl.Client, error) {
 		to := k.Principal
-		if !own {
+		if !isServersConfig {
 			service, _, _ := strings.Cut(to, "/")
 			host, _, err := net.SplitHostPort(server)
 			if err != nil {

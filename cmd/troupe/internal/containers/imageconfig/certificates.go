@@ -2,14 +2,14 @@ package imageconfig
 
 import "strings"
 
-// configureTLS configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables. Its arguments are "CLIENT" or
-// "QUORUM", and the prefix of the zoo.cfg keys for the key and trust stores.
-func (s *Setup) configureTLS(v *variables, whom, prefix string) {
-	name := "ZOO_TLS_" + whom + "_"
+// configureTLS configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables. side is "CLIENT" or "QUORUM", and
+// prefix begins the zoo.cfg keys for the key and trust stores.
+func (s *Setup) configureTLS(v *variables, side, prefix string) {
+	name := "ZOO_TLS_" + side + "_"
 	if !v.enabled(name + "ENABLE") {
 		return
 	}
-	if whom == "CLIENT" {
+	if side == "CLIENT" {
 		s.line("secureClientPort", v.valueOr("ZOO_TLS_PORT_NUMBER", "3181"))
 		s.line(prefix+"clientAuth", v.valueOr(name+"AUTH", "need"))
 	} else {
@@ -28,7 +28,7 @@ func (s *Setup) configureTLS(v *variables, whom, prefix string) {
 			s.line(prefix+key+".type", kind)
 		}
 		if password := v.value(name + variable + "_PASSWORD"); password != "" {
-			s.line(prefix+key+".passwordPath", s.file(strings.ToLower(whom+"-"+variable), password))
+			s.line(prefix+key+".passwordPath", s.file(strings.ToLower(side+"-"+variable), password))
 		}
 	}
 }

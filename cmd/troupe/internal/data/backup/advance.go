@@ -90,16 +90,16 @@ func (t *run) start(ctx context.Context) (mergeSuffix string, err error) {
 	return t.publish()
 }
 
-// bridgeGap makes sure that there is a snapshot from which the backup can continue, because no server has sent the log
-// since its end. The last argument has the errors of all servers.
-func (t *run) bridgeGap(ctx context.Context, gap *logGapError, tried error) error {
+// bridgeGap makes sure that there is a snapshot from which the backup can continue, because no server has sent the log since
+// its end.
+func (t *run) bridgeGap(ctx context.Context, gap *logGapError, serverErrs error) error {
 	switch {
 	case t.firstBarrier.Unconfirmed != "":
 		return t.firstBarrier.errUnconfirmed()
 	case gap.diverged && !t.diverged[t.timelineNumber]:
 		t.diverged[t.timelineNumber] = true
 		return errBranched
-	case !allLackLog(tried) && t.gapGrace() > 0:
+	case !allLackLog(serverErrs) && t.gapGrace() > 0:
 		if t.gapSeen.IsZero() {
 			t.gapSeen = time.Now()
 		}
@@ -119,7 +119,7 @@ func (t *run) bridgeGap(ctx context.Context, gap *logGapError, tried error) erro
 		}
 	}
 	if !t.snapshot.exists {
-		t.done.LogGapReason = tried.Error()
+		t.done.LogGapReason = serverErrs.Error()
 	}
 	return nil
 }

@@ -89,8 +89,8 @@ func readExisting(cfg *config.Config, target *targetIdentity, log zerolog.Logger
 	return p, nil
 }
 
-// lineageOf returns the ids of the ensembles that a stopped server's data descend from or have replaced, followed by the
-// id of the data themselves. The second argument has the ids that the server has belonged to.
+// lineageOf returns the ids of the ensembles that a stopped server's data descend from or have replaced, followed by the id
+// of the data themselves. clusterIDs are those that the server has belonged to.
 func lineageOf(cfg *config.Config, clusterIDs []string) ([]string, error) {
 	record, err := metadata.LoadRestoreRecord(cfg.DataDir, nil)
 	if err != nil {

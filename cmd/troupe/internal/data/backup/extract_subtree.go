@@ -253,8 +253,8 @@ func (x *subtreeExtraction) capture() {
 	}
 }
 
-// recordGap records a gap in the log, and raises the nodes' counters to cover the missing transactions. The first argument is
-// the tree at the end of the gap, or nil if that is unknown.
+// recordGap records a gap in the log, and raises the nodes' counters to cover the missing transactions. after is the tree at
+// the end of the gap, or nil if that is unknown.
 func (x *subtreeExtraction) recordGap(after *znode.Tree, what string) {
 	x.LogGaps = append(x.LogGaps, what)
 	if after == nil || after.AppliedZxid() > x.ChangedSince {

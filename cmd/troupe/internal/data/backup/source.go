@@ -63,9 +63,9 @@ const (
 	maxResponseBytes = 1 << 20
 )
 
-// newSource returns the source for the server of cfg. The last argument builds the TLS client settings from the
-// server's own key and trust stores.
-func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) (*tls.Config, error)) (*backupSource, error) {
+// newSource returns the source for the server of cfg. newTLSConfig builds the TLS client settings from the server's own key
+// and trust stores.
+func newSource(cfg *config.Config, o *Options, newTLSConfig func(*tlsserver.HTTPS) (*tls.Config, error)) (*backupSource, error) {
 	a := &cfg.Admin
 	if !a.Enabled || a.Port == 0 || !a.Snapshot {
 		return nil, errors.New("a backup needs the admin server: set admin.enableServer=true, admin.snapshot.enabled=true and admin.serverPort in zoo.cfg")
@@ -81,7 +81,7 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 		s.useTCPPort(nil)
 		return s, nil
 	}
-	settings, unread := encrypted(a.HTTPS)
+	settings, unread := newTLSConfig(a.HTTPS)
 	if unread == nil {
 		s.useTCPPort(settings)
 		return s, nil

@@ -36,7 +36,7 @@ type deletions struct {
 	includesQueriedPath bool // the latest deletion includes the queried path itself, not only descendants
 }
 
-// add records a change at or below the query's path. The last argument is the zxid of the preceding transaction.
+// add records a change at or below the query's path. before is the zxid of the preceding transaction.
 func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 	operation := strings.TrimPrefix(c.Operation, "multi ")
 	if c.Result != "ok" && c.Result != ResultUnknown || c.ephemeral || before == 0 {

@@ -37,8 +37,8 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{out: out}
 }
 
-// Write adds a znode to the export. The second argument is the znode's number of children.
-func (w *Writer) Write(n Node, children int32) error {
+// Write adds a znode to the export.
+func (w *Writer) Write(n Node, numChildren int32) error {
 	const maxImplicitKey = 1000 // YAML limits a key without "? " to 1,024 characters
 	if key := yamlScalar(n.Path); len(key) > maxImplicitKey {
 		fmt.Fprintf(w.out, "? %s\n:\n", key)
@@ -61,7 +61,7 @@ func (w *Writer) Write(n Node, children int32) error {
 	}
 	// Creating the children restores a counter that equals their number. But an import skips ephemerals, and a person
 	// may remove children from the file; a lower counter would then repeat the names of sequential children.
-	if n.NextSequence > children || n.NextSequence > 0 && n.HasSequentialChild {
+	if n.NextSequence > numChildren || n.NextSequence > 0 && n.HasSequentialChild {
 		fmt.Fprintf(w.out, "  sequence: %d\n", n.NextSequence)
 	}
 	if w.IncludeVersions && n.Version > 0 {

@@ -37,14 +37,14 @@ func Report(ctx context.Context, t *target.Target) (self wire.ServerID, r health
 	return self, r, err
 }
 
-// healthByList builds a health report by probing every member listed in zoo.cfg or, with --server, in
-// /zookeeper/config. It is the fallback for OwnHealth, whose error is passed as the last argument.
-func healthByList(ctx context.Context, t *target.Target, why error) (r health.Report, ok bool) {
+// healthByList builds a health report by probing every member listed in zoo.cfg or, with --server, in /zookeeper/config. It
+// is the fallback for OwnHealth, which has failed with ownHealthErr.
+func healthByList(ctx context.Context, t *target.Target, ownHealthErr error) (r health.Report, ok bool) {
 	var e *members.Ensemble
 	switch {
 	case t.Config != nil:
 		e = members.FromMembership(listWithClientPorts(t.Config), client.Options{TLS: t.ProbeTLS()})
-	case errors.Is(why, remote.ErrHealthUnsupported):
+	case errors.Is(ownHealthErr, remote.ErrHealthUnsupported):
 		dial, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
 		defer cancel()
 		o, auth := t.ID.ClientOptions()

@@ -33,15 +33,15 @@ type replaceRequest struct {
 
 var roleInLine = regexp.MustCompile(`(?i)^[^;]*:\s*(participant|observer)\s*([;|]|$)`)
 
-// Replace replaces a failed server by a new one, and returns when the new server serves clients. The argument is a
-// server line as for Add, or only the id if the address stays the same. The role changes only if the line names one.
-func (e *Ensemble) Replace(ctx context.Context, argument string) (r Replacement, err error) {
+// Replace replaces a failed server by a new one, and returns when the new server serves clients. lineOrID is a server line
+// as for Add, or only the id if the address stays the same. The role changes only if the line names one.
+func (e *Ensemble) Replace(ctx context.Context, lineOrID string) (r Replacement, err error) {
 	var q replaceRequest
-	if id, notID := strconv.ParseInt(argument, 10, 64); notID == nil {
+	if id, notID := strconv.ParseInt(lineOrID, 10, 64); notID == nil {
 		q.line.ID = wire.ServerID(id)
 	} else {
-		q = replaceRequest{hasLine: true, hasRole: roleInLine.MatchString(argument)}
-		if q.line, err = e.parse(argument); err != nil {
+		q = replaceRequest{hasLine: true, hasRole: roleInLine.MatchString(lineOrID)}
+		if q.line, err = e.parse(lineOrID); err != nil {
 			return r, err
 		}
 	}

@@ -53,7 +53,7 @@ func followMemoryLimit(ctx context.Context) {
 }
 
 // TuneGC adapts Go's memory limit to the system's, and GOGC to the heap size and the allocation rate, until ctx ends. It
-// leaves GOGC alone if the user has set it. The caller sets the boolean argument when startup is over.
+// leaves GOGC alone if the user has set it. The caller sets serves when startup is over.
 func TuneGC(ctx context.Context, serves *atomic.Bool) {
 	go followMemoryLimit(ctx)
 	if os.Getenv("GOGC") != "" {
