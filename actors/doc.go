@@ -41,6 +41,9 @@
 // answered. Once there is a leader again, the server finds out which writes were committed, and
 // submits the others again, so that each is applied exactly once.
 //
+// Each layer, such as data or ensemble, has a directory here, and one below internal for the
+// packages that no other top-level directory imports.
+//
 // Each actor's package has its messages in one place, declared by the receiver
 // for commands and by the emitter for events, so imports run along the write
 // path: gateway -> session -> leader -> {txlog, tree} -> persistence, wire.

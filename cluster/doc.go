@@ -20,7 +20,7 @@
 //   - stall: when a server that is stuck in one part counts as failed
 //   - restore: whether a server that was restored from a backup may work with another
 //   - sessions: the session table, and which connection owns each session
-//   - expiry: when sessions expire
+//   - internal/expiry: when sessions expire
 //   - sequence: when a sequential create is refused, because its counter would wrap
 //   - fair: how a server's capacity is divided between clients
 //   - apache: replicating from a running Apache ZooKeeper ensemble, for live migration

@@ -1,3 +1,3 @@
-// Package sys is the layer with helpers for the operating system: sockets that never block, OS threads, timers, subprocesses and
-// /proc.
+// Package sys is the layer with helpers for the operating system: OS threads, timers, subprocesses and /proc. Sockets that
+// never block are in actors/internal/sys.
 package sys

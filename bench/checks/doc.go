@@ -5,7 +5,6 @@
 //	CompareTrees  two trees
 //	CheckWrites   a tree, and the request logs of clients that each write below a znode of their own
 //	CheckAll      the RunRecord of a run of "troupe chaos", whose sessions (package history) share their znodes; AllChecks lists its checks
-//	replay        a server before and after a kill, by a model that predicts every reply and stat
 //
 // Tests inject errors into a correct history or tree, and each must be detected.
 package checks

@@ -1,7 +1,8 @@
 // Troupe is a coordination server that speaks the ZooKeeper client protocol, and
 // the shell that goes with it.
 //
-// This package only assembles the command tree. Each directory below imports only those that follow it in this list:
+// This package only assembles the command tree. The other packages are below internal, except for manual. Each directory
+// imports only those that follow it in this list:
 //
 //	commands      parses flags and prints results, with a subpackage for each group of 'troupe --help'
 //	server        the server process, and the servers that a developer runs locally
