@@ -199,6 +199,9 @@ func testLostReplies(t *testing.T) {
 			t.Fatalf("abort = %t: got %+v, %v", abort, got, err)
 		}
 		if abort {
+			if p.IsAtomic() { // fence the request, whose late commit would be a conflict on a znode that the operator cannot read
+				must(0, c.reconnect(t.Context()))
+			}
 			apply(t, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true})
 		}
 		if got := withoutAversions(walk(t, connect(t, o, "digest:super:test"), "/app")); !reflect.DeepEqual(got, withoutAversions(sample())) {
