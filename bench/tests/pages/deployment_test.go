@@ -18,15 +18,15 @@ echo old > app/old.yaml
 { `+mirror+`
 } 2>mirror.log
 `+deploy+`
-await '[ -s /tmp/reloads ]'
+await '[ -s /var/lib/reloads ]'
 echo 'replicas: 5' > app/app.yaml
 rm app/old.yaml
 `+deploy+`
-await 'grep 5 /tmp/reloads'
+await 'grep 5 /var/lib/reloads'
 diff -r -x '.*' app /etc/app
 troupe import /etc/app --as /config/app --prune --dry-run --exit-code
-tr '\n' , < /tmp/reloads
-`, map[string]string{"systemctl": "#!/bin/sh\ncat /etc/app/* >> /tmp/reloads\n"})
+tr '\n' , < /var/lib/reloads
+`, map[string]string{"systemctl": "#!/bin/sh\ncat /etc/app/* >> /var/lib/reloads\n"})
 	wantInOrder(t, out, "Applied: 4 created", "-replicas: 3\n+replicas: 5", "The plan is atomic", "1 overwritten, 1 deleted", "app/ has 2 znodes",
 		"replicas: 3,old,replicas: 5,")
 }

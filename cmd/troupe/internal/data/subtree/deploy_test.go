@@ -188,21 +188,22 @@ func TestPlan_IsAtomicUpToTheServersLimit(t *testing.T) {
 		o := client.Options{Servers: []string{inmemory.Start(t, zktest.Config(append(lines, fmt.Sprint("jute.maxbuffer=", limit))...)).Addr()}}
 		apply(t, connect(t, o), files("/chroot"), Options{})
 		o.Chroot = "/chroot"
-		c, atomics := connect(t, o), 0
+		c, outcomes := connect(t, o), make(map[bool]bool)
 		const sizes = 100
 		for i := range sizes {
+			if lines != nil && i%20 != 0 { // each refused probe costs a connection
+				continue
+			}
 			root := fmt.Sprintf("/%03d", i)
 			p := must(newPlan(t.Context(), c, files(root, root+"/a="+strings.Repeat("x", limit/2), root+"/b="+strings.Repeat("x", limit/2-250+i)), Options{}))
 			result := must(p.Apply(t.Context()))
 			if _, zxids := snapshot(t, c, root, p.Zxid); result.Created != 3 || p.IsAtomic() != (len(zxids) == 1) {
 				t.Fatalf("%q, size %d: atomic = %t, but got %+v in %d transactions", lines, i, p.IsAtomic(), result, len(zxids))
 			}
-			if p.IsAtomic() {
-				atomics++
-			}
+			outcomes[p.IsAtomic()] = true
 		}
-		if atomics == 0 || atomics == sizes {
-			t.Errorf("%q: %d of %d plans are atomic, so the sizes miss the limit", lines, atomics, sizes)
+		if len(outcomes) != 2 {
+			t.Errorf("%q: the plans are atomic: %v, so the sizes miss the limit", lines, outcomes)
 		}
 	}
 }
