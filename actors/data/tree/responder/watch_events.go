@@ -94,7 +94,6 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 // restoreWatches restores the watches on the znodes that have not changed after zxid since, and sends events for the others.
 // After a failover it runs for millions of paths, so it allocates nothing per path.
 func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
-	siblings, unchanged := nt.tree.SiblingReader(), make([]string, 0, len(paths))
 	var stored schema.Znode
 	needed := grants.Stat
 	if k == watch.ChildWatch {
@@ -104,12 +103,12 @@ func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since
 		z := &stored
 		if znode.IsKeeperVirtualPath(path) {
 			z = nt.view.lookup(path)
-		} else if !siblings.Read(path, z) {
+		} else if _, exists := nt.tree.Read(path, z); !exists {
 			z = nil
 		}
 		switch {
 		case !nt.view.isGranted(auth, path, needed): // the client may authenticate next, so it keeps the watch
-			unchanged = append(unchanged, path)
+			nt.watches.Add(cn.id, path, k)
 		case z == nil:
 			nt.notify(cn, wire.EventNodeDeleted, path, noZxid)
 		case k == watch.DataWatch && zxidAfter(z.Mzxid, since):
@@ -117,10 +116,9 @@ func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since
 		case k == watch.ChildWatch && zxidAfter(z.Pzxid, since):
 			nt.sendMissedEvent(cn, wire.EventNodeChildrenChanged, path, z, auth)
 		default:
-			unchanged = append(unchanged, path)
+			nt.watches.Add(cn.id, path, k)
 		}
 	}
-	nt.watches.AddAll(cn.id, unchanged, k)
 }
 
 // zxidAfter reports whether zxid a is greater than b. It compares them as signed numbers, as Java does, because clients may
