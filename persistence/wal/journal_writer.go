@@ -182,26 +182,36 @@ const maxRecordOverhead = 2 + recordKeyLen + binary.MaxVarintLen32 + recordHeade
 func (j *journalWriter) writeRecords(records []record, extension int64) error {
 	size := 0
 	for i := range records {
-		size += maxRecordOverhead + len(records[i].data)
+		size += maxRecordOverhead + records[i].size()
 	}
 	buffer := writeBuffers.Get().(*[]byte)
 	defer writeBuffers.Put(buffer)
 	e := j.beginBatch(*buffer, len(records), min(size, writePartBytes+2*ldb.BlockSize))
 	for _, r := range records {
 		key := appendRecordKey(j.key[:0], r.zxid)
-		e.Append(appendRecordHeader(ldb.AppendPutHeader(j.head[:0], key, recordHeader+len(r.data)), key, r))
-		for part := range slices.Chunk(r.data, ldb.BlockSize) {
-			e.Append(part)
-			if e.Buffered() < writePartBytes {
-				continue
-			}
-			if err := e.Flush(j.writePart); err != nil {
+		e.Append(appendRecordHeader(ldb.AppendPutHeader(j.head[:0], key, r.size()), key, r))
+		for _, data := range [...][]byte{r.data, r.tail} {
+			if err := j.appendInParts(&e, data); err != nil {
 				return err
 			}
 		}
 	}
 	*buffer = e.End()
 	return j.write(*buffer, extension)
+}
+
+// appendInParts appends data to a batch, and writes the batch's buffer whenever it is full.
+func (j *journalWriter) appendInParts(e *ldb.JournalEncoder, data []byte) error {
+	for part := range slices.Chunk(data, ldb.BlockSize) {
+		e.Append(part)
+		if e.Buffered() < writePartBytes {
+			continue
+		}
+		if err := e.Flush(j.writePart); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writePartBytes is the size of the parts in which a large batch is written, so that its buffer stays in the CPU's cache.

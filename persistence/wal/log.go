@@ -246,7 +246,7 @@ func (l *Log) Append(entries []schema.Entry, committed wire.Zxid) error {
 			newest.endEpoch(e.last.zxid)
 		}
 		next := position{entry.Zxid, e.last.index + 1}
-		records = append(records, record{position: next, prev: e.last.zxid, committed: e.committed, data: entry.Data})
+		records = append(records, record{position: next, prev: e.last.zxid, committed: e.committed, data: entry.Data, tail: entry.SharedBody})
 		e.last = next
 	}
 	began := time.Now()

@@ -310,3 +310,22 @@ func ExampleLog() {
 	// 0x100000001 one
 	// 0x100000002 two
 }
+
+func TestLog_StoresAnEntryWithASharedBodyLikeAWholeOne(t *testing.T) {
+	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
+		l, _ := mustOpenLog(t, dir, o)
+		var whole []schema.Entry
+		for i, e := range disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 20, 300_000) {
+			cut := min(7*i, len(e.Data))
+			disktest.MustAppend(t, l, []schema.Entry{{Zxid: e.Zxid, Data: e.Data[:cut], SharedBody: e.Data[cut:]}}, 0)
+			whole = append(whole, e)
+		}
+		if err := l.Close(); err != nil {
+			t.Fatal(err)
+		}
+		l, _ = mustOpenLog(t, dir, o)
+		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, whole) {
+			t.Errorf("the %d records of the log differ from the %d appended ones", len(got), len(whole))
+		}
+	})
+}

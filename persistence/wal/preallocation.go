@@ -27,7 +27,7 @@ type recordMix struct {
 func (m *recordMix) add(records []record, segmentLimit int64) {
 	large := min(largeRecordBytes, segmentLimit/16) // the segments of tests are tiny
 	for i := range records {
-		size := int64(recordHeader + len(records[i].data))
+		size := int64(records[i].size())
 		if size >= large {
 			m.largeBytes += size
 			m.smallSinceLarge = 0

@@ -22,7 +22,11 @@ type record struct {
 	prev      wire.Zxid // zxid of the record before it; 0 for the first ever
 	committed wire.Zxid // the last zxid known committed when it was written
 	data      []byte
+	tail      []byte // follows data in a record that is being written: see schema.Entry.SharedBody
 }
+
+// size returns the length of a record as it is stored.
+func (r *record) size() int { return recordHeader + len(r.data) + len(r.tail) }
 
 // recordHeader is the size of a stored record's header: checksum, prev, committed and index.
 const recordHeader = 4 + 8 + 8 + 8
@@ -44,7 +48,7 @@ func zxidOfKey(key []byte) wire.Zxid { return wire.Zxid(binary.BigEndian.Uint64(
 
 // appendRecord appends the value that stores r under key.
 func appendRecord(b, key []byte, r record) []byte {
-	return append(appendRecordHeader(b, key, r), r.data...)
+	return append(append(appendRecordHeader(b, key, r), r.data...), r.tail...)
 }
 
 // appendRecordHeader appends the part of that value that precedes the record's data.
@@ -54,7 +58,8 @@ func appendRecordHeader(b, key []byte, r record) []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(r.prev))
 	b = binary.BigEndian.AppendUint64(b, uint64(r.committed))
 	b = binary.BigEndian.AppendUint64(b, r.index)
-	binary.BigEndian.PutUint32(b[start:], crc32.Update(recordChecksum(key, b[start+4:]), ldb.Castagnoli, r.data))
+	sum := crc32.Update(recordChecksum(key, b[start+4:]), ldb.Castagnoli, r.data)
+	binary.BigEndian.PutUint32(b[start:], crc32.Update(sum, ldb.Castagnoli, r.tail))
 	return b
 }
 

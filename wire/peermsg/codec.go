@@ -14,11 +14,7 @@ type Packer struct {
 	records *schema.Packer // encodes the WAL records inside a message
 	scratch []byte         // reusable buffer for the headers of those records
 	coder   coder          // a field, because a local variable would escape through PeerMessage.code
-
-	// The memory of PackParts.
-	buffer []byte
-	free   []byte // empty, with the capacity that no part uses yet
-	parts  Parts  // of all messages since Release
+	parts   Parts          // those that PackParts has finished so far
 }
 
 // NewPacker returns a Packer.
@@ -120,9 +116,15 @@ func (c *coder) logPosition(v *LogPosition) {
 func (c *coder) entries(v *[]schema.Entry) {
 	if c.packer != nil {
 		for i := range *v {
-			codeUint(c, &(*v)[i].Zxid)
-			c.packer.w.BytesHeader((*v)[i].Data)
-			c.recordData((*v)[i].Data)
+			e := &(*v)[i]
+			codeUint(c, &e.Zxid)
+			if e.SharedBody == nil {
+				c.packer.w.BytesHeader(e.Data)
+			} else {
+				c.packer.w.BytesLength(e.Size())
+			}
+			c.recordData(e.Data)
+			c.recordData(e.SharedBody)
 		}
 		return
 	}

@@ -55,7 +55,7 @@ func fill(rnd *rand.Rand, v reflect.Value) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if name := v.Type().Field(i).Name; name != "Request" && name != "DecodeErr" {
+			if name := v.Type().Field(i).Name; name != "Request" && name != "DecodeErr" && name != "SharedBody" {
 				fill(rnd, v.Field(i))
 			}
 		}

@@ -1,6 +1,10 @@
 package peermsg
 
-import "slices"
+import (
+	"slices"
+
+	"troupe/wire/schema"
+)
 
 // Parts is an encoded message: the concatenation of its elements.
 type Parts [][]byte
@@ -21,70 +25,47 @@ func (p Parts) AppendTo(b []byte) []byte {
 	return b
 }
 
-// minSharedBytes is the size from which PackParts does not copy a record's data.
-const minSharedBytes = 16 << 10
-
-// maxKeptBytes is the size of the largest buffer that a Packer reuses.
-const maxKeptBytes = 512 << 10
-
-// PackParts encodes a message like PackMessage, but into the Packer's own memory, and without copying large records:
-// their data become parts of the result, and must not change while that is in use. The result is valid until Release.
+// PackParts encodes a message like PackMessage, but without copying large records: their data become parts of the result.
+// The other parts are in new memory.
 func (p *Packer) PackParts(m PeerMessage) Parts {
-	if size := sizeHint(m) - sharedBytes(m); size > cap(p.free) {
-		p.buffer = make([]byte, 0, max(size, min(2*cap(p.buffer), maxKeptBytes))) // earlier results keep the old buffer
-		p.free = p.buffer
-	}
-	first := len(p.parts)
-	p.pack(p.free, m, true)
+	p.pack(make([]byte, 0, sizeHint(m)-sharedBytes(m)), m, true)
 	p.endPart()
-	return slices.Clip(p.parts[first:])
+	parts := p.parts
+	p.parts = nil
+	return parts
 }
 
-// endPart makes a part of the bytes that have been encoded since the last one.
-func (p *Packer) endPart() {
+// endPart makes a part of the bytes that have been encoded since the last one. It returns the rest of their buffer.
+func (p *Packer) endPart() (free []byte) {
 	part := p.w.End()
-	p.parts = append(p.parts, slices.Clip(part))
-	p.free = part[len(part):]
-}
-
-// Release lets the Packer reuse the memory of all results of PackParts.
-func (p *Packer) Release() {
-	if cap(p.buffer) > maxKeptBytes {
-		p.buffer = nil
+	if len(part) > 0 {
+		p.parts = append(p.parts, slices.Clip(part))
 	}
-	p.free = p.buffer
-	clear(p.parts)
-	p.parts = p.parts[:0]
+	return part[len(part):]
 }
 
 // sharedBytes returns how many bytes of a message PackParts does not copy.
 func sharedBytes(m PeerMessage) (n int) {
-	add := func(data []byte) {
-		if len(data) >= minSharedBytes {
-			n += len(data)
-		}
-	}
 	switch m := m.(type) {
 	case *SubmitRequest:
 		for i := range m.Requests {
-			add(m.Requests[i].Body)
+			n += schema.SharedSize(m.Requests[i].Body)
 		}
 	case *Propose:
 		for i := range m.Entries {
-			add(m.Entries[i].Data)
+			n += schema.SharedSize(m.Entries[i].Data) + schema.SharedSize(m.Entries[i].SharedBody)
 		}
 	}
 	return n
 }
 
-// recordData encodes the data of a record, after its length.
+// recordData encodes data of a record, after its length.
 func (c *coder) recordData(data []byte) {
 	p := c.packer
-	if !c.sharing || len(data) < minSharedBytes {
+	if !c.sharing || schema.SharedSize(data) == 0 {
 		p.w.Raw(data)
 		return
 	}
-	p.endPart()
+	p.w.Reset(p.endPart())
 	p.parts = append(p.parts, data)
-	p.w.Reset(p.free)
 }

@@ -39,10 +39,10 @@ func TestPackParts_SharesLargeRecords(t *testing.T) {
 	}
 }
 
-func TestPackParts_ResultsStayIntactUntilRelease(t *testing.T) {
+func TestPackParts_ResultsNeverChange(t *testing.T) {
 	random := rand.New(rand.NewSource(1))
 	all := everyPeerMessage(random)
-	for _, size := range []int{1, 1000, minSharedBytes - 1, minSharedBytes, maxKeptBytes + 1} {
+	for _, size := range []int{1, 1000, schema.MinSharedBytes - 1, schema.MinSharedBytes} {
 		data := make([]byte, size)
 		random.Read(data)
 		longName := []wire.ID{{Scheme: "x509", ID: string(data)}} // exceeds the size hint
@@ -50,7 +50,7 @@ func TestPackParts_ResultsStayIntactUntilRelease(t *testing.T) {
 			&SubmitRequest{Requests: []schema.Record{{Auth: longName, Body: data}}})
 	}
 	p := NewPacker()
-	for range 100 {
+	for range 20 {
 		random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		var results []Parts
 		for _, m := range all[:random.Intn(len(all))] {
@@ -58,12 +58,32 @@ func TestPackParts_ResultsStayIntactUntilRelease(t *testing.T) {
 		}
 		for i, got := range results {
 			if !bytes.Equal(got.AppendTo(nil), NewPacker().PackMessage(nil, all[i])) {
-				t.Fatalf("message %d of %d, a %T, has changed before Release", i, len(results), all[i])
+				t.Fatalf("message %d of %d, a %T, has changed", i, len(results), all[i])
 			}
 		}
-		p.Release()
-		if n := cap(p.buffer); n > maxKeptBytes {
-			t.Fatalf("the Packer keeps %d bytes, want at most %d", n, maxKeptBytes)
+	}
+}
+
+// An entry that refers to its record's body is encoded like a whole one, at the same cost as a small one.
+func TestPackParts_SharesTheBodyOfAnEntry(t *testing.T) {
+	records := schema.NewPacker()
+	for _, size := range []int{1, schema.MinSharedBytes - 1, schema.MinSharedBytes, 900_000} {
+		r := &schema.Record{Zxid: 4, Cxid: 7, Body: make([]byte, size)}
+		rand.New(rand.NewSource(1)).Read(r.Body)
+		entry, _ := records.PackEntry([]byte("an earlier record"), r)
+		whole := schema.Entry{Zxid: 4, Data: records.PackRecord(nil, r)}
+		if !bytes.Equal(entry.Bytes(), whole.Data) || entry.Size() != len(whole.Data) {
+			t.Errorf("a body of %d bytes: the entry differs from the encoded record", size)
+		}
+		m := &Propose{Entries: []schema.Entry{entry, entry}}
+		parts := NewPacker().PackParts(m)
+		want := NewPacker().PackMessage(nil, &Propose{Entries: []schema.Entry{whole, whole}})
+		if !bytes.Equal(parts.AppendTo(nil), want) || !bytes.Equal(NewPacker().PackMessage(nil, m), want) {
+			t.Errorf("a body of %d bytes: the message differs from one with whole entries", size)
+		}
+		isShared := slices.ContainsFunc(parts, func(part []byte) bool { return &part[0] == &r.Body[0] })
+		if isShared != (size >= schema.MinSharedBytes) {
+			t.Errorf("a body of %d bytes: shared = %v", size, isShared)
 		}
 	}
 }

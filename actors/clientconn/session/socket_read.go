@@ -90,7 +90,6 @@ func (r *reader) readOnce(fd uintptr) (done bool) {
 }
 
 // readNonBlocking reads from a socket without blocking. done is false if no data has arrived yet.
-// Unlike nonblock.Read, it wakes Go's monitor thread, without which a flooding client would not be preempted.
 func readNonBlocking(fd uintptr, b []byte) (n int, done bool, err error) {
 	for {
 		n, err = syscall.Read(int(fd), b)

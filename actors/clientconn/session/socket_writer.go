@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"troupe/actors/internal/clientconn/session/compression"
 	"troupe/actors/internal/sys/nonblock"
 	"troupe/actors/security/tlsserver"
@@ -98,12 +96,9 @@ func (o *outbox) writeShared(parts net.Buffers) error {
 	var n int
 	var err error
 	waitErr := o.raw.Write(func(fd uintptr) bool {
-		n, err = unix.Writev(int(fd), parts)
+		n, err = nonblock.WriteParts(fd, parts)
 		return true
 	})
-	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR) {
-		n, err = 0, nil
-	}
 	if err = errors.Join(err, waitErr); err != nil {
 		return err
 	}

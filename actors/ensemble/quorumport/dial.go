@@ -48,6 +48,9 @@ type Outbound struct {
 // number, and the peer would report a bad record MAC.
 func (c *Outbound) Close() error { return c.Socket.Close() }
 
+// IsPlain reports whether the connection has no TLS, so that Socket may be written directly.
+func (c *Outbound) IsPlain() bool { return c.Conn == net.Conn(c.Socket) }
+
 // ExplainFirstRead names the cause if the peer has sent nothing, which is how it rejects a caller.
 func (c *Outbound) ExplainFirstRead(err error) error {
 	return explainDialedHandshake(err, c.opened, c.ifRefused)

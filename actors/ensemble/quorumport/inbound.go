@@ -32,6 +32,9 @@ type Inbound struct {
 	expiryCause atomic.Pointer[error]
 }
 
+// IsPlain reports whether the connection has no TLS, so that Socket may be written directly.
+func (c *Inbound) IsPlain() bool { return c.Stream == net.Conn(c) }
+
 // Context returns a context that ends when this server closes the connection.
 func (c *Inbound) Context() context.Context { return c.ctx }
 

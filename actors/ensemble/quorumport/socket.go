@@ -1,34 +1,26 @@
 package quorumport
 
 import (
-	"io"
 	"net"
+	"slices"
 	"sync/atomic"
 )
 
 // Socket is a TCP connection whose writes block, as TLS handshakes expect, until SetNonblocking.
 type Socket struct {
 	net.Conn
-	reader io.Reader
 	writer *socketWriter
 
 	bytesRead      atomic.Uint64
 	authentication atomic.Pointer[authentication] // nil without TLS, and until its handshake has succeeded
 }
 
-// SetNonblocking makes Write queue what the kernel does not take at once. It must not run concurrently with Read or Write.
-func (s *Socket) SetNonblocking() {
-	s.reader = newSocketReader(s.Conn)
-	s.writer = newSocketWriter(s.Conn)
-}
+// SetNonblocking makes Write queue what the kernel does not take at once. It must not run concurrently with Write.
+func (s *Socket) SetNonblocking() { s.writer = newSocketWriter(s.Conn) }
 
 // Read implements net.Conn.
 func (s *Socket) Read(b []byte) (int, error) {
-	var r io.Reader = s.Conn
-	if s.reader != nil {
-		r = s.reader
-	}
-	n, err := r.Read(b)
+	n, err := s.Conn.Read(b)
 	s.bytesRead.Add(uint64(n))
 	return n, err
 }
@@ -39,6 +31,16 @@ func (s *Socket) Write(b []byte) (int, error) {
 		return s.writer.Write(b)
 	}
 	return s.Conn.Write(b)
+}
+
+// WriteShared writes the concatenation of parts, whose bytes must never change: the queue refers to them.
+func (s *Socket) WriteShared(parts [][]byte) error {
+	if s.writer != nil {
+		return s.writer.write(parts, func(part []byte) []byte { return part })
+	}
+	buffers := net.Buffers(slices.Clone(parts)) // WriteTo consumes them
+	_, err := buffers.WriteTo(s.Conn)
+	return err
 }
 
 // Close implements net.Conn.

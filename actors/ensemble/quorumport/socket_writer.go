@@ -2,6 +2,7 @@ package quorumport
 
 import (
 	"bytes"
+	"cmp"
 	"net"
 	"sync"
 	"syscall"
@@ -14,51 +15,57 @@ import (
 // its own: the link's owner bounds the messages in flight, and the link times out if the peer stops reading.
 type socketWriter struct {
 	net.Conn
-	raw        syscall.RawConn       // nil if the connection has no file descriptor; the goroutine then does all writes
-	tryWriteFn func(fd uintptr) bool // the method value w.tryWrite, allocated once
+	raw syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
 
 	mu       sync.Mutex
-	unsent   []byte // the argument and the result of tryWrite
 	queue    net.Buffers
 	draining bool  // the goroutine is running
 	err      error // the first write error; later writes are dropped
 }
 
 func newSocketWriter(c net.Conn) *socketWriter {
-	w := &socketWriter{Conn: c, raw: nonblock.RawConn(c)}
-	w.tryWriteFn = w.tryWrite
-	return w
+	return &socketWriter{Conn: c, raw: nonblock.RawConn(c)}
 }
 
 // Write implements net.Conn.
 func (w *socketWriter) Write(b []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.unsent = b
-	if w.raw != nil && !w.draining && w.err == nil {
-		if err := w.raw.Write(w.tryWriteFn); err != nil {
-			w.err = err
-		}
-	}
-	rest := w.unsent
-	w.unsent = nil
-	if w.err != nil {
-		return 0, w.err
-	}
-	if len(rest) > 0 {
-		w.queue = append(w.queue, bytes.Clone(rest))
-		if !w.draining {
-			w.draining = true
-			go w.drain()
-		}
+	if err := w.write([][]byte{b}, bytes.Clone); err != nil {
+		return 0, err
 	}
 	return len(b), nil
 }
 
-// tryWrite writes w.unsent until the socket is full. It returns true, so that syscall.RawConn.Write does not wait.
-func (w *socketWriter) tryWrite(fd uintptr) bool {
-	w.unsent, w.err = nonblock.Write(fd, w.unsent)
-	return true
+// write writes the concatenation of parts. What the socket does not accept at once goes through keep into the queue.
+func (w *socketWriter) write(parts [][]byte, keep func([]byte) []byte) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	written := 0
+	if w.raw != nil && !w.draining && w.err == nil {
+		written, w.err = w.tryWrite(parts)
+	}
+	if w.err != nil {
+		return w.err
+	}
+	for _, part := range parts {
+		if written < len(part) {
+			w.queue = append(w.queue, keep(part[written:]))
+		}
+		written = max(written-len(part), 0)
+	}
+	if len(w.queue) > 0 && !w.draining {
+		w.draining = true
+		go w.drain()
+	}
+	return nil
+}
+
+// tryWrite writes as much as the socket accepts at once.
+func (w *socketWriter) tryWrite(parts [][]byte) (n int, err error) {
+	closed := w.raw.Write(func(fd uintptr) (done bool) {
+		n, err = nonblock.WriteParts(fd, parts)
+		return true
+	})
+	return n, cmp.Or(closed, err)
 }
 
 // drain writes the queue, and blocks while the socket is full.

@@ -115,23 +115,14 @@ func (s *Harness) FakePeerSenders(ids ...wire.ServerID) (*role.Senders, map[wire
 	return senders, servers
 }
 
-// fakeSender passes a copy of each role.Send to a Recorder.
+// fakeSender passes each role.Send to a Recorder.
 type fakeSender struct {
 	harness *Harness
 	to      *Recorder
 }
 
 // Send implements role.Sender.
-func (f fakeSender) Send(s role.Send) {
-	f.harness.Send(f.to.PID, &role.Send{Messages: cloneMessages(s.Messages), Urgent: cloneMessages(s.Urgent)})
-}
-
-func cloneMessages(all []peermsg.Parts) (clones []peermsg.Parts) {
-	for _, m := range all {
-		clones = append(clones, peermsg.Parts{m.AppendTo(nil)})
-	}
-	return clones
-}
+func (f fakeSender) Send(s role.Send) { f.harness.Send(f.to.PID, &s) }
 
 // NextPeerMessage waits for the next message that the actor sends to the peer whose Recorder is r. The test fails
 // unless the message has type T and was sent on its own, not in a batch.

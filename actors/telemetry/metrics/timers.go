@@ -164,7 +164,7 @@ func (r *Registry) ObserveProposed(entries []schema.Entry) {
 	r.Proposals.Add(int64(len(entries)))
 	r.WriteStages.Record(StageOrdered, entries[len(entries)-1].Zxid, time.Now())
 	for i := range entries {
-		r.Ensemble.ProposalSize.Observe(len(entries[i].Data))
+		r.Ensemble.ProposalSize.Observe(entries[i].Size())
 	}
 }
 

@@ -96,10 +96,7 @@ func internalAccess(f *ast.File, makesRawSyscalls bool) (how string) {
 		imports = append(imports, i.Path.Value)
 	}
 	// A raw system call needs the address of its buffer. Such a file imports no other module.
-	rawSyscalls := f.Name.Name == "nonblock" && slices.Equal(imports, []string{`"syscall"`, `"unsafe"`})
-	if makesRawSyscalls {
-		rawSyscalls = !slices.ContainsFunc(imports, func(path string) bool { return strings.Contains(path, ".") })
-	}
+	rawSyscalls := makesRawSyscalls && !slices.ContainsFunc(imports, func(path string) bool { return strings.Contains(path, ".") })
 	if slices.Contains(imports, `"unsafe"`) && !rawSyscalls {
 		return "imports unsafe"
 	}

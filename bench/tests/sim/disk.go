@@ -155,9 +155,10 @@ func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
 		if z := e.Zxid; z != last+1 && (z.Epoch() <= last.Epoch() || z.Counter() > 1) || b.Records[i].Zxid != z {
 			d.w.fail(Synchronization, "server %d: %v is appended out of order, after %v", d.node.id, z, last)
 		}
-		hash := xxhash.Sum64(e.Data)
+		data := e.Bytes()
+		hash := xxhash.Sum64(data)
 		last, sum = e.Zxid, chainSum(sum, hash)
-		o.entries[i] = entry{last, hash, sum, b.Records[i], e.Data}
+		o.entries[i] = entry{last, hash, sum, b.Records[i], data}
 		d.w.checkLogged(d.node, &o.entries[i])
 	}
 	d.pendingImage.entries = append(d.pendingImage.entries, o.entries...)

@@ -68,14 +68,14 @@ func (m PlantedBug) alterSyncProposal(n *node, to wire.ServerID, p *peermsg.Prop
 	if m != HistoryWithGap || len(p.Entries) < 2 || n.leader.IsServing(to, p.JoinAttemptID) {
 		return p
 	}
-	r, err := schema.UnpackRecord(p.Entries[0].Data)
+	r, err := schema.UnpackRecord(p.Entries[0].Bytes())
 	if err != nil || r.Op != wire.OpSetData {
 		return p
 	}
 	r.Op, r.Body, r.Request = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{wire.SystemError}}.Bytes(), nil
 	q := *p
 	q.Entries = slices.Clone(p.Entries)
-	q.Entries[0].Data = n.w.packer.PackRecord(nil, r)
+	q.Entries[0], _ = n.w.packer.PackEntry(nil, r)
 	return &q
 }
 

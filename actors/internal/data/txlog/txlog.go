@@ -144,8 +144,8 @@ func (l *Log) onAppend(c actor.Context, m *Append) {
 	l.queue = append(l.queue, m.Entries...)
 	l.committed, l.notifyPID = m.CommittedZxid, m.ReplyTo
 	for i := range m.Entries {
-		l.queuedBytes += len(m.Entries[i].Data)
-		l.bytesSinceTrim += len(m.Entries[i].Data)
+		l.queuedBytes += m.Entries[i].Size()
+		l.bytesSinceTrim += m.Entries[i].Size()
 	}
 	if l.bytesSinceTrim >= retrimBytes {
 		l.trimDue = true

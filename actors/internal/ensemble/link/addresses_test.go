@@ -47,7 +47,7 @@ func TestLink_UsesAnyWorkingAddress(t *testing.T) {
 	defer from.Close()
 	var c net.Conn
 	wait.Until(t, "a dial succeeds in time", func() bool {
-		c, _, err = from.peers.get(1).connectSecurely(t.Context(), from.peers.get(1).countDial())
+		c, err = from.peers.get(1).connectSecurely(t.Context(), from.peers.get(1).countDial())
 		return err == nil
 	})
 	defer c.Close()
@@ -83,7 +83,7 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 		wait.Until(t, "a dial takes only one attempt", func() bool {
 			p.dials = earlier
 			began := time.Now()
-			c, _, err := p.connectSecurely(t.Context(), p.countDial())
+			c, err := p.connectSecurely(t.Context(), p.countDial())
 			if err == nil {
 				defer c.Close()
 			}

@@ -137,7 +137,7 @@ func serveBypass(c net.Conn, in *inboundStream, nonce uint64) error {
 		if err := c.SetReadDeadline(time.Now().Add(2 * bypassIdleTime)); err != nil {
 			return err
 		}
-		kind, body, err := readPacket(r, maxBatch)
+		kind, body, err := readPacket(r, maxBatch, nil)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil

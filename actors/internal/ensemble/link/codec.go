@@ -35,21 +35,20 @@ const (
 	fieldData     = 2 // field number in MessageEnvelope
 )
 
-// encode appends the protobuf encoding of m to parts, in pieces. It does not copy a batch's data. The bytes around
-// the data are appended to heads.
-func (c codec) encode(parts [][]byte, heads []byte, m *remote.RemoteMessage) ([][]byte, error) {
+// encode returns the protobuf encoding of m, in parts. It does not copy a batch's data.
+func (c codec) encode(m *remote.RemoteMessage) ([][]byte, error) {
 	batch := m.GetMessageBatch()
 	if batch == nil {
 		whole, err := proto.Marshal(m)
-		return append(parts, whole), err
+		return [][]byte{whole}, err
 	}
 	names, err := c.encodeNames(batch)
 	if err != nil {
 		return nil, err
 	}
-	first := len(parts)
 	size := len(names)
-	parts = append(parts, nil, names)
+	parts := append(make([][]byte, 0, 4), nil, names)
+	heads := make([]byte, 0, 16) // the bytes around the data
 	for _, e := range batch.Envelopes {
 		var fields []byte
 		if e.TypeId|e.Target|e.Sender|e.SerializerId != 0 || e.TargetRequestId|e.SenderRequestId != 0 || e.MessageHeader != nil {
@@ -65,7 +64,7 @@ func (c codec) encode(parts [][]byte, heads []byte, m *remote.RemoteMessage) ([]
 		parts = append(parts, heads[from:], e.MessageData)
 		size += len(heads) - from + len(e.MessageData)
 	}
-	parts[first] = appendFieldHead(heads[len(heads):], fieldBatch, size)
+	parts[0] = appendFieldHead(heads[len(heads):], fieldBatch, size)
 	return parts, nil
 }
 
@@ -90,20 +89,11 @@ func appendFieldHead(b []byte, number protowire.Number, size int) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(b, number, protowire.BytesType), uint64(size))
 }
 
-// batchMemory has room for a decoded batch with one envelope, which is what a sender writes.
-type batchMemory struct {
-	content   remote.RemoteMessage_MessageBatch
-	batch     remote.MessageBatch
-	envelopes [1]*remote.MessageEnvelope
-	first     remote.MessageEnvelope
-}
-
-// decode decodes a message. A batch is valid until memory is used again, and its payloads alias whole.
-func (c codec) decode(whole []byte, m *remote.RemoteMessage, memory *batchMemory) error {
+// decode decodes a message. The payloads of a batch alias whole.
+func (c codec) decode(whole []byte, m *remote.RemoteMessage) error {
 	if content, rest := leadingField(fieldBatch, whole); content != nil && len(rest) == 0 {
-		if batch := c.readBatch(content, memory); batch != nil {
-			memory.content.MessageBatch = batch
-			m.MessageType = &memory.content
+		if batch := c.readBatch(content); batch != nil {
+			m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: batch}
 			return nil
 		}
 	}
@@ -112,7 +102,7 @@ func (c codec) decode(whole []byte, m *remote.RemoteMessage, memory *batchMemory
 
 // readBatch decodes a batch whose envelopes come last, as Marshal writes it. It returns nil for any
 // other encoding, and for data that is no batch.
-func (c codec) readBatch(b []byte, memory *batchMemory) *remote.MessageBatch {
+func (c codec) readBatch(b []byte) *remote.MessageBatch {
 	head, envelopes := splitAtField(fieldEnvelope, b)
 	names := c.lastReceived.Load()
 	if names == nil || !bytes.Equal(names.encoded, head) {
@@ -122,22 +112,14 @@ func (c codec) readBatch(b []byte, memory *batchMemory) *remote.MessageBatch {
 		}
 		c.lastReceived.Store(names)
 	}
-	*memory = batchMemory{}
-	m := &memory.batch
-	m.TypeNames = names.decoded.TypeNames
-	m.Targets = names.decoded.Targets
-	m.Senders = names.decoded.Senders
-	m.Envelopes = memory.envelopes[:0]
+	m := &remote.MessageBatch{TypeNames: names.decoded.TypeNames, Targets: names.decoded.Targets, Senders: names.decoded.Senders}
 	for len(envelopes) > 0 {
 		var content []byte
 		content, envelopes = leadingField(fieldEnvelope, envelopes)
 		if content == nil {
 			return nil
 		}
-		e := &memory.first
-		if len(m.Envelopes) > 0 {
-			e = new(remote.MessageEnvelope)
-		}
+		e := new(remote.MessageEnvelope)
 		rest, data := splitAtField(fieldData, content)
 		if len(rest) > 0 && proto.Unmarshal(rest, e) != nil {
 			return nil

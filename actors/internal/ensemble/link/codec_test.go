@@ -42,7 +42,7 @@ func FuzzCodec_Unmarshal(f *testing.F) {
 	c := newCodec()
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var ours, theirs remote.RemoteMessage
-		err := c.decode(b, &ours, new(batchMemory))
+		err := c.decode(b, &ours)
 		if want := proto.Unmarshal(b, &theirs); (err == nil) != (want == nil) || err == nil && !proto.Equal(&ours, &theirs) {
 			t.Errorf("the codec decodes %v, %v; protobuf decodes %v, %v", &ours, err, &theirs, want)
 		}
@@ -53,7 +53,7 @@ func FuzzCodec_Unmarshal(f *testing.F) {
 func TestCodec_IsCompatibleWithProtobuf(t *testing.T) {
 	c := newCodec()
 	for name, m := range messages(100_000) {
-		out, err := c.encode(nil, nil, m)
+		out, err := c.encode(m)
 		if err != nil {
 			t.Fatal(name, err)
 		}
@@ -66,7 +66,7 @@ func TestCodec_IsCompatibleWithProtobuf(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		var ours remote.RemoteMessage
-		if err := c.decode(b, &ours, new(batchMemory)); err != nil || !proto.Equal(m, &ours) {
+		if err := c.decode(b, &ours); err != nil || !proto.Equal(m, &ours) {
 			t.Errorf("%s: error = %v, want none and the original message", name, err)
 		}
 	}

@@ -43,13 +43,13 @@ func (p *peerConn) connect(ctx context.Context) (*tcpOutbound, error) {
 
 // openTCP connects to the peer, and exchanges the preface of the TCP transport. The stream ends with ctx.
 func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound, error) {
-	conn, socket, err := p.connectSecurely(ctx, firstAddress)
+	conn, err := p.connectSecurely(ctx, firstAddress)
 	if err != nil {
 		return nil, err
 	}
-	packets := newPacketConn(&segment{stream: conn, socket: socket, closer: socket})
+	packets := newPacketConn(&segment{stream: conn, socket: conn.Socket, isPlain: conn.IsPlain(), closer: conn.Socket})
 	defer context.AfterFunc(ctx, packets.cancel)()
-	socket.SetNonblocking()
+	conn.Socket.SetNonblocking()
 	sentAt := time.Now()
 	_, _ = io.WriteString(conn, tcpPreface)                        // if this fails, so does the read
 	defer time.AfterFunc(4*p.dialTimeout(), packets.cancel).Stop() // the read deadline covers only the first byte
@@ -57,7 +57,7 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	p.prefaceTime.Store(int64(time.Since(sentAt)))
 	switch {
 	case err == nil && string(answer) == tcpPreface:
-		return newTCPOutbound(ctx, packets, &p.spare), nil
+		return newTCPOutbound(ctx, packets), nil
 	case err == nil:
 		err = fmt.Errorf("the peer answers in another protocol, so it is no Troupe server, or %w", errOlderRelease)
 		p.dialFailed(err)
@@ -88,15 +88,14 @@ func readPreface(r io.Reader) ([]byte, error) {
 	return b, nil
 }
 
-// connectSecurely is dialPeer for a new stream, whose failures are reported. It returns the connection to read and write, and the
-// socket below it.
-func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (net.Conn, *quorumport.Socket, error) {
+// connectSecurely is dialPeer for a new stream, whose failures are reported.
+func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (*outboundConn, error) {
 	c, err := p.dialPeer(ctx, firstAddress, p.dialTimeout())
 	if err != nil {
 		p.dialFailed(err)
-		return nil, nil, err
+		return nil, err
 	}
-	return &outboundConn{Outbound: c, peerConn: p}, c.Socket, nil
+	return &outboundConn{Outbound: c, peerConn: p}, nil
 }
 
 // dialPeer dials the peer, and performs the TLS handshake if peers authenticate.
@@ -140,7 +139,7 @@ type inboundConn struct {
 }
 
 func (c *inboundConn) segment() *segment {
-	return &segment{stream: c.Stream, socket: &c.Socket, closer: c}
+	return &segment{stream: c.Stream, socket: &c.Socket, isPlain: c.IsPlain(), closer: c}
 }
 
 // serveLink answers every preface with this server's own, which also tells ruleOutZooKeeper what listens here.

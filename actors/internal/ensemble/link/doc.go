@@ -27,6 +27,8 @@
 // are merged onto one connection. If that delivers nothing, they continue on a new one, and the link stays up (reconnect.go).
 // They do the same when a secret or a certificate changes (reopen.go).
 //
+// A large message is sent and retained by reference (large_messages.go).
+//
 // A link measures its backlog (package backlog). While it has one, the messages on which session leases depend also travel on a
 // side connection (bypass.go).
 //

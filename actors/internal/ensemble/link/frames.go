@@ -1,10 +1,8 @@
 package link
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"troupe/cluster/backlog"
 	"troupe/cluster/silence"
@@ -13,12 +11,13 @@ import (
 // A frame is the value of a protobuf BytesValue. Its first byte is its kind. A hello continues with an encoded
 // peermsg.PackHello. All other kinds continue with the link's nonce (8 bytes), a sequence number (8 bytes), and:
 //
-//	messages   complete messages, each with a length prefix
-//	piece      a fragment of a large message, except the last
-//	last       the last fragment of a large message
-//	heartbeat  the last sequence number received, the milliseconds since the sender has last received
-//	           anything, and flags
-//	goodbye    nothing
+//	messages       complete messages, each with a length prefix
+//	announcement   the size of a large message, whose chunks follow: see large_messages.go
+//	fragment       a fragment of a large message without an announcement, except the last
+//	last fragment  the end of a large message; empty if the message was announced
+//	heartbeat      the last sequence number received, the milliseconds since the sender has last received
+//	               anything, and flags
+//	goodbye        nothing
 const (
 	kindHello byte = iota + 1
 	kindMessages
@@ -26,6 +25,7 @@ const (
 	kindLastFragment
 	kindHeartbeat
 	kindGoodbye
+	kindAnnouncement
 )
 
 // Each release has a link version of its own, and also announces that of version.Previous. So two servers have a version
@@ -122,29 +122,4 @@ func readHeartbeat(payload []byte) (h silence.Heartbeat, err error) {
 	h.WantsReply = payload[used+more]&flagWantsReply != 0
 	h.IsCutOff = payload[used+more]&flagCutOff != 0
 	return h, nil
-}
-
-// reassembly collects the fragments of a message.
-type reassembly struct {
-	parts [][]byte
-	size  uint64
-}
-
-func (r *reassembly) add(part []byte, limit uint64) error {
-	r.size += uint64(len(part))
-	if r.size > limit {
-		return fmt.Errorf("a message from the peer exceeds the size limit of %d bytes", limit)
-	}
-	if len(part) == 0 {
-		return errBadFrame
-	}
-	r.parts = append(r.parts, part)
-	return nil
-}
-
-// assemble returns the message in new memory (see fragmentBuffers), and resets r for the next one.
-func (r *reassembly) assemble() []byte {
-	message := bytes.Join(r.parts, nil) // unlike make, this does not zero the memory first
-	*r = reassembly{}
-	return message
 }

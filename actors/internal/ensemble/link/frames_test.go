@@ -1,7 +1,6 @@
 package link
 
 import (
-	"errors"
 	"testing"
 
 	"troupe/cluster/silence"
@@ -29,24 +28,6 @@ func FuzzFrames(f *testing.F) {
 		}
 		_ = isBytesValue(b)
 	})
-}
-
-func TestReassembly_EnforcesSizeLimit(t *testing.T) {
-	var p reassembly
-	for range 4 {
-		if err := p.add(make([]byte, 25), 100); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if m := p.assemble(); len(m) != 100 || p.size != 0 {
-		t.Errorf("join returned %d bytes and left %d, want 100 and 0", len(m), p.size)
-	}
-	if err := p.add(make([]byte, 101), 100); err == nil {
-		t.Error("a message over the limit is accepted")
-	}
-	if err := p.add(nil, 1000); !errors.Is(err, errBadFrame) {
-		t.Error("an empty piece is accepted")
-	}
 }
 
 func TestUvarintSize_MatchesEncoding(t *testing.T) {

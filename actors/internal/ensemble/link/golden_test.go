@@ -24,6 +24,8 @@ func TestGolden_FramesAndPacketsKeepTheirBytes(t *testing.T) {
 		"last fragment":     {encodeFrameHeader(kindLastFragment, 7, 9), "\x04" + nonceAndSequence},
 		"heartbeat":         {encodeFrameHeader(kindHeartbeat, 7, 9), "\x05" + nonceAndSequence},
 		"goodbye":           {encodeFrameHeader(kindGoodbye, 7, 9), "\x06" + nonceAndSequence},
+		"announcement":      {encodeFrameHeader(kindAnnouncement, 7, 9), "\x07" + nonceAndSequence},
+		"chunk packet":      {appendPacketHeader(nil, packetChunk, 258), "\x07\x00\x01\x02"},
 		"heartbeat payload": {appendHeartbeat(nil, silence.Heartbeat{Received: 300, SilentMillis: 5, WantsReply: true}), "\xac\x02\x05\x01"},
 		"message packet":    {appendPacketHeader(nil, packetMessage, 258), "\x01\x00\x01\x02"},
 		"status packet":     {appendPacketHeader(nil, packetStatus, 1), "\x02\x00\x00\x01"},

@@ -226,7 +226,7 @@ func (l *Link) markUp(c actor.Context) {
 	l.tracker = silence.NewTracker(limits, l.clock.now+l.peerConn.roundTrip())
 	l.stateChangedAt = l.clock.now
 	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
-	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)
+	l.peerConn.enableSending(l.id, &l.peerHello)
 	theirs := l.peerHello
 	l.peerConn.setPeerHello(&theirs)
 	l.rejectionLogFilter.reset()

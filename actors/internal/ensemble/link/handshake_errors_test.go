@@ -54,7 +54,7 @@ func TestHandshake_TimeoutIsNotBlamedOnTheSecret(t *testing.T) {
 			defer dialer.Close()
 			for range 2 { // the dialer's timeout doubles, and passes the listener's
 				wait.Until(t, "the handshake times out", func() bool {
-					_, _, err := dialer.peers.get(1).connectSecurely(t.Context(), 0)
+					_, err := dialer.peers.get(1).connectSecurely(t.Context(), 0)
 					return err != nil && strings.Contains(dialer.LastError(1).Text, "MTU")
 				})
 			}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -362,25 +361,10 @@ func one(m []byte) *role.Send { return &role.Send{Messages: []peermsg.Parts{{m}}
 
 func (s *testServer) send(peer wire.ServerID, message any) {
 	if m, ok := message.(*role.Send); ok {
-		// The messages are overwritten afterwards, as by an Outbox.
-		lent := role.Send{Messages: cloneMessages(m.Messages), Urgent: cloneMessages(m.Urgent)}
-		s.net.Sender(peer).Send(lent)
-		for _, part := range slices.Concat(slices.Concat(lent.Messages, lent.Urgent)...) {
-			clear(part)
-		}
+		s.net.Sender(peer).Send(*m)
 		return
 	}
 	s.system.Root.Send(s.links[peer].pid, message)
-}
-
-func cloneMessages(all []peermsg.Parts) []peermsg.Parts {
-	clones := make([]peermsg.Parts, len(all))
-	for i, m := range all {
-		for _, part := range m {
-			clones[i] = append(clones[i], slices.Clone(part))
-		}
-	}
-	return clones
 }
 
 // pair starts two servers, and waits until their link is up.
@@ -442,5 +426,5 @@ func newSystem() *actor.ActorSystem {
 
 func plainSegment(c net.Conn) *segment {
 	socket := &quorumport.Socket{Conn: c}
-	return &segment{stream: socket, socket: socket, closer: socket}
+	return &segment{stream: socket, socket: socket, isPlain: true, closer: socket}
 }

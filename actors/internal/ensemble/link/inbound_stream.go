@@ -33,8 +33,11 @@ func (n *Network) serveStream(conn *inboundConn, ss grpc.ServerStream) (err erro
 	if !fresh {
 		return status.Error(codes.Internal, "closed")
 	}
-	in.delivery.MessageBatch = &remote.MessageBatch{TypeNames: frameTypes, Targets: []*actor.PID{n.receiverActor},
-		Senders: []*actor.PID{in.pid}, Envelopes: make([]*remote.MessageEnvelope, 1)}
+	in.delivery.MessageBatch = &remote.MessageBatch{TypeNames: deliveredTypes, Targets: []*actor.PID{n.receiverActor},
+		Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{{}}}
+	if s, ok := ss.(*tcpInbound); ok {
+		s.chunkMemory = in.chunkMemory
+	}
 	defer func() {
 		if p := recover(); p != nil { // the panic would end this process
 			in.closeAfterPanic(fmt.Errorf("panic: %v", p))
@@ -95,6 +98,12 @@ func (g *guardedStream) RecvMsg(message any) error {
 		if in.network.o.NoServerID {
 			return status.Error(codes.Unavailable, "the peer has no server id yet")
 		}
+		if data := chunkOf(m); data != nil {
+			if in.deliverChunk(m, data) {
+				return nil
+			}
+			continue
+		}
 		if err := in.check(m.GetMessageBatch()); err != nil {
 			in.closeMalformed(err)
 		}
@@ -129,22 +138,42 @@ func (in *inboundStream) deliverNextFrame(m *remote.RemoteMessage) bool {
 	case b[0] == kindHello:
 		in.onHello(b[1:])
 	case !in.accepted:
-		in.closeMalformed(errors.New("the peer did not start the connection with a handshake message"))
+		in.closeMalformed(errNoHandshake)
 	default:
-		// Envelopes index into the batch's lists, and only Sender counts from 1.
-		e.TypeId = 0
-		e.Target = 0
-		e.Sender = 1
-		e.SerializerId = framesID
-		in.delivery.MessageBatch.Envelopes[0] = e
-		m.MessageType = &in.delivery
-		in.awaitingAck = true
+		in.setDelivery(m, typeIDFrame, e.MessageData)
 	}
 	return in.awaitingAck
 }
 
-// frameTypes lists the only protobuf type that is allowed in an inbound batch.
-var frameTypes = []string{"google.protobuf.BytesValue"}
+// deliverChunk stores a chunk in m, and returns true, unless the chunk is dropped.
+func (in *inboundStream) deliverChunk(m *remote.RemoteMessage, data []byte) bool {
+	switch {
+	case inject.Lost(inject.KindPeerMessage):
+	case !in.accepted:
+		in.closeMalformed(errNoHandshake)
+	default:
+		in.setDelivery(m, typeIDChunk, data)
+	}
+	return in.awaitingAck
+}
+
+var errNoHandshake = errors.New("the peer did not start the connection with a handshake message")
+
+// deliveredTypes lists the only types that reach the remote.
+var deliveredTypes = []string{typeIDFrame: frameTypeName, typeIDChunk: chunkTypeName}
+
+const (
+	typeIDFrame = iota
+	typeIDChunk
+)
+
+// setDelivery stores in m a batch for the receiver actor. Only its data come from the peer.
+func (in *inboundStream) setDelivery(m *remote.RemoteMessage, typeID int32, data []byte) {
+	// Envelopes index into the batch's lists, and only Sender counts from 1.
+	*in.delivery.MessageBatch.Envelopes[0] = remote.MessageEnvelope{TypeId: typeID, Sender: 1, SerializerId: framesID, MessageData: data}
+	m.MessageType = &in.delivery
+	in.awaitingAck = true
+}
 
 // check returns an error unless b is a batch of frames that are addressed to this server's receiver actor.
 func (in *inboundStream) check(b *remote.MessageBatch) error {
@@ -157,7 +186,7 @@ func (in *inboundStream) check(b *remote.MessageBatch) error {
 	for _, e := range b.GetEnvelopes() {
 		switch {
 		case e == nil || e.SerializerId != 0 || e.TypeId < 0 || int(e.TypeId) >= len(b.TypeNames) ||
-			b.TypeNames[e.TypeId] != frameTypes[0]:
+			b.TypeNames[e.TypeId] != frameTypeName:
 			return errors.New("the peer sent a message that is not part of Troupe's quorum protocol")
 		case e.Sender != 0 || e.SenderRequestId != 0 || e.TargetRequestId != 0 || e.MessageHeader != nil:
 			return errors.New("protocol error: the peer's message has an unexpected sender, request id or header")

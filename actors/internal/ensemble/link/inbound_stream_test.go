@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"encoding/binary"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -79,7 +80,7 @@ func (a *rawStream) refused(messages ...*remote.RemoteMessage) *status.Status {
 	}
 	for {
 		m := new(remote.RemoteMessage)
-		if _, err := packets.read(m, maxBatch); err != nil {
+		if _, err := packets.read(m, maxBatch, nil); err != nil {
 			return status.Convert(err)
 		}
 		if m.GetConnectResponse() == nil {
@@ -238,6 +239,9 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 		},
 		"acknowledges the future": func(l *Link) []byte {
 			return appendHeartbeat(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1), silence.Heartbeat{Received: 1 << 40})
+		},
+		"announces too much": func(l *Link) []byte {
+			return binary.AppendUvarint(encodeFrameHeader(kindAnnouncement, l.id, l.peerConn.framesSent()+1), 1<<62)
 		},
 		"empty piece": func(l *Link) []byte { return encodeFrameHeader(kindFragment, l.id, l.peerConn.framesSent()+1) },
 	} {

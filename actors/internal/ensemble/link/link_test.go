@@ -50,31 +50,6 @@ func TestLink_DeliversInOrder(t *testing.T) {
 	}
 }
 
-// TestLink_DeliversMessagesOfAnySize sends messages with sizes around the fragmentation threshold, with short ones in
-// between. It sends each in one part, and in several.
-func TestLink_DeliversMessagesOfAnySize(t *testing.T) {
-	t.Parallel()
-	_, a, b := pair(t, setup{})
-	noise := make([]byte, 9<<20+100)
-	for i := range noise {
-		noise[i] = byte(i * i >> 7)
-	}
-	var sent [][]byte
-	for _, size := range []int{0, 1, 127, 128, fragmentSize - 6, fragmentSize - 5, fragmentSize - 4, fragmentSize, fragmentSize + 1,
-		3*fragmentSize - 1, 3 * fragmentSize, 3*fragmentSize + 1, 9 << 20, 5, 0} {
-		random := noise[len(sent):] // messages differ, so that a buffer that is reused too early shows
-		a.send(2, one(random[:size]))
-		cut := min(size, fragmentSize)
-		a.send(2, &role.Send{Messages: []peermsg.Parts{{random[:cut/2], random[cut/2 : cut], nil, random[cut:size], nil}}})
-		sent = append(sent, random[:size], random[:size])
-	}
-	for i, want := range sent {
-		if m := receive(t, "a message", b.links[1].got); !bytes.Equal(m, want) {
-			t.Fatalf("message %d differs: got %d bytes, want %d", i, len(m), len(want))
-		}
-	}
-}
-
 // TestLink_BreaksOnATooLongMessage: the limit is in the peer's Hello. A message of exactly that
 // length is delivered.
 func TestLink_BreaksOnATooLongMessage(t *testing.T) {

@@ -33,23 +33,28 @@ const (
 	packetMergeAck                 // empty
 	packetReceived                 // how many bytes after the preface the sender has received on this connection, in 8 bytes
 	packetResume                   // only as the first packet, in a format of its own: see reconnect.go
+	packetChunk                    // a RemoteMessage with one chunk, as only the bytes of that chunk: see large_messages.go
 )
 
 const (
 	packetHeaderSize = 4
 	maxStatusBytes   = 16 << 10
-	// ioBufferSize is the size of a connection's read buffer, and roughly the limit of its scratch space for writes.
+	// ioBufferSize is the size of a connection's read buffer.
 	ioBufferSize = 64 << 10
+	// maxCopiedBytes is the size up to which a packet's data are copied behind its header, so that TLS needs one record less.
+	maxCopiedBytes = 16 << 10
 	// Once confirmationBytes have arrived, a packetReceived precedes the next packet in the other direction, such as an Ack or a
 	// heartbeat. So the peer of an idle link retains no more. At maxUnconfirmedBytes, it is sent by itself.
+	// Chunks are confirmed however few bytes they have, because a retained one keeps its whole message in memory.
 	confirmationBytes   = 128 << 10
 	maxUnconfirmedBytes = 512 << 10
 )
 
 var errBadPacket = errors.New("protocol error: the peer sent a malformed packet")
 
-// readPacket reads a packet whose body has at most limit bytes. The caller owns the body.
-func readPacket(r *bufio.Reader, limit int) (kind byte, body []byte, err error) {
+// readPacket reads a packet whose body has at most limit bytes. The caller owns the body. chunkMemory returns the
+// memory for the body of a packetChunk. If it is nil, such a packet is malformed.
+func readPacket(r *bufio.Reader, limit int, chunkMemory func(size int) []byte) (kind byte, body []byte, err error) {
 	head, err := r.Peek(packetHeaderSize)
 	if err != nil {
 		return 0, nil, err
@@ -60,6 +65,8 @@ func readPacket(r *bufio.Reader, limit int) (kind byte, body []byte, err error) 
 	switch kind {
 	case packetMessage:
 		valid = size <= limit
+	case packetChunk:
+		valid = chunkMemory != nil && size >= 1 && size <= min(limit, fragmentSize)
 	case packetStatus:
 		valid = size >= 1 && size <= min(limit, maxStatusBytes)
 	case packetMerge, packetMergeAck:
@@ -71,13 +78,17 @@ func readPacket(r *bufio.Reader, limit int) (kind byte, body []byte, err error) 
 		return 0, nil, fmt.Errorf("%w (type %d, %d bytes)", errBadPacket, kind, size)
 	}
 	_, _ = r.Discard(packetHeaderSize) // cannot fail after Peek
-	if size <= r.Buffered() {
+	switch {
+	case kind == packetChunk:
+		body = chunkMemory(size)
+	case size <= r.Buffered():
 		buffered, _ := r.Peek(size)
 		body = bytes.Clone(buffered) // unlike make, this does not zero the memory first
 		_, _ = r.Discard(size)
 		return kind, body, nil
+	default:
+		body = make([]byte, size)
 	}
-	body = newPacketBody(size)
 	if _, err := io.ReadFull(r, body); err != nil {
 		return 0, nil, err
 	}
@@ -103,15 +114,12 @@ type packetConn struct {
 	reader    *bufio.Reader
 	codec     codec
 	conn      *resumableConn
-	fragments fragmentBuffers // only for the reading goroutine
-	received  batchMemory     // likewise
-	confirmed atomic.Uint64   // the content of the last packetReceived that was sent; changed under writeMu
+	confirmed atomic.Uint64 // the content of the last packetReceived that was sent; changed under writeMu
+	chunksEnd atomic.Uint64 // how many bytes had been received when the last chunk was read
 
 	writeMu sync.Mutex
-	writer  io.Writer // conn
-	parts   [][]byte  // scratch space for an encoded message
-	heads   [32]byte  // scratch space for the protobuf fields around its data
-	scratch []byte    // scratch space for the bytes of one write
+	send    func([][]byte) // conn.write
+	held    [][]byte       // whole packets that have not been sent yet
 
 	closeOnce sync.Once
 	closed    chan struct{}
@@ -121,7 +129,7 @@ type packetConn struct {
 // newPacketConn returns a packetConn on a connection whose prefaces are not read or written through it.
 func newPacketConn(first *segment) *packetConn {
 	conn := newResumableConn(first)
-	return &packetConn{reader: bufio.NewReaderSize(conn, ioBufferSize), writer: conn, conn: conn,
+	return &packetConn{reader: bufio.NewReaderSize(conn, ioBufferSize), send: conn.write, conn: conn,
 		codec: newCodec(), closed: make(chan struct{})}
 }
 
@@ -140,12 +148,10 @@ func (c *packetConn) close(cause error) error {
 
 func (c *packetConn) cancel() { _ = c.close(errCanceled) }
 
-// read returns the kind of the next packet, and decodes a packetMessage into m. A packetStatus is returned as an error.
-// After any error except errBadPacket, which the peer should still be told, the connection is closed. The frames of
-// the previous packet must have been handled.
-func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err error) {
-	c.fragments.recycle()
-	kind, body, err := c.nextPacket(limit)
+// read returns the kind of the next packet, and decodes a packetMessage or packetChunk into m. A packetStatus is returned as an error.
+// After any error except errBadPacket, which the peer should still be told, the connection is closed.
+func (c *packetConn) read(m *remote.RemoteMessage, limit int, chunkMemory func(int) []byte) (kind byte, err error) {
+	kind, body, err := c.nextPacket(limit, chunkMemory)
 	switch {
 	case errors.Is(err, errBadPacket):
 		return 0, err
@@ -156,21 +162,23 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 	case kind == packetStatus:
 		return 0, c.close(decodeStatus(body))
 	case kind == packetMessage:
-		if err := c.codec.decode(body, m, &c.received); err != nil {
+		if err := c.codec.decode(body, m); err != nil {
 			return 0, fmt.Errorf("%w: %w", errBadPacket, err)
 		}
-		c.fragments.onPacket(body, m)
+	case kind == packetChunk:
+		setChunk(m, body)
+		c.chunksEnd.Store(c.conn.received.Load())
 	}
 	return kind, nil
 }
 
 // nextPacket is readPacket, except that it sends and handles packetReceived.
-func (c *packetConn) nextPacket(limit int) (kind byte, body []byte, err error) {
+func (c *packetConn) nextPacket(limit int, chunkMemory func(int) []byte) (kind byte, body []byte, err error) {
 	for {
 		if c.unconfirmedBytes() >= maxUnconfirmedBytes {
 			c.writeConfirmation()
 		}
-		kind, body, err = readPacket(c.reader, limit)
+		kind, body, err = readPacket(c.reader, limit, chunkMemory)
 		if err != nil || kind != packetReceived {
 			return kind, body, err
 		}
@@ -180,17 +188,23 @@ func (c *packetConn) nextPacket(limit int) (kind byte, body []byte, err error) {
 	}
 }
 
-// writeMessage writes a packetMessage. It fails only if m cannot be encoded.
+// writeMessage writes a packetMessage or a packetChunk, whose data must never change. It fails only if m cannot be encoded.
 func (c *packetConn) writeMessage(m *remote.RemoteMessage) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	parts, err := c.codec.encode(c.parts[:0], c.heads[:0], m)
+	// A large message goes out in one write, with its last fragment, because each write may cost the peer a wakeup.
+	if data := chunkOf(m); data != nil {
+		c.holdLocked(packetChunk, data)
+		return nil
+	}
+	parts, err := c.codec.encode(m)
 	if err != nil {
 		return err
 	}
-	c.writeLocked(packetMessage, parts...)
-	clear(parts)
-	c.parts = parts
+	c.holdLocked(packetMessage, parts...)
+	if firstFrameKind(m) != kindAnnouncement {
+		c.flushLocked()
+	}
 	return nil
 }
 
@@ -204,25 +218,30 @@ func (c *packetConn) writeStatus(err error) {
 func (c *packetConn) write(kind byte, parts ...[]byte) {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	c.writeLocked(kind, parts...)
+	c.holdLocked(kind, parts...)
+	c.flushLocked()
 }
 
-// writeLocked sends a packet in one write, because each write may cost the peer a wakeup.
-func (c *packetConn) writeLocked(kind byte, parts ...[]byte) {
+// holdLocked adds a packet to those of the next write. It refers to the last part if that is large, and copies the others.
+func (c *packetConn) holdLocked(kind byte, parts ...[]byte) {
 	size := peermsg.Parts(parts).Len()
-	b := c.scratch[:0]
-	isLarge := size > ioBufferSize
-	if isLarge {
-		buffer := frameBuffers.Get().(*frameBuffer)
-		defer frameBuffers.Put(buffer)
-		b = buffer[:0]
+	var shared []byte
+	if last := len(parts) - 1; last >= 0 && len(parts[last]) > maxCopiedBytes {
+		shared = parts[last]
+		parts = parts[:last]
 	}
+	b := make([]byte, 0, 2*packetHeaderSize+8+size-len(shared)) // with room for a packetReceived
 	b = appendPacketHeader(c.appendConfirmationLocked(b), kind, size)
-	b = peermsg.Parts(parts).AppendTo(b)
-	_, _ = c.writer.Write(b) // see packetConn for why write errors are dropped
-	if !isLarge {
-		c.scratch = b
+	c.held = append(c.held, peermsg.Parts(parts).AppendTo(b))
+	if shared != nil {
+		c.held = append(c.held, shared)
 	}
+}
+
+func (c *packetConn) flushLocked() {
+	c.send(c.held)
+	clear(c.held)
+	c.held = c.held[:0]
 }
 
 // unconfirmedBytes returns how much of what has arrived the peer still retains.
@@ -236,7 +255,9 @@ func (c *packetConn) unconfirmedBytes() uint64 {
 
 // appendConfirmationLocked appends a packetReceived, if one is due.
 func (c *packetConn) appendConfirmationLocked(b []byte) []byte {
-	if c.unconfirmedBytes() < confirmationBytes {
+	unconfirmed := c.unconfirmedBytes()
+	hasChunks := unconfirmed > 0 && c.confirmed.Load() < c.chunksEnd.Load()
+	if unconfirmed < confirmationBytes && !hasChunks {
 		return b
 	}
 	received := c.conn.received.Load()
@@ -248,7 +269,8 @@ func (c *packetConn) appendConfirmationLocked(b []byte) []byte {
 func (c *packetConn) writeConfirmation() {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	if b := c.appendConfirmationLocked(c.scratch[:0]); len(b) > 0 {
-		_, _ = c.writer.Write(b) // see packetConn for why write errors are dropped
+	if b := c.appendConfirmationLocked(nil); len(b) > 0 {
+		c.held = append(c.held, b)
+		c.flushLocked()
 	}
 }

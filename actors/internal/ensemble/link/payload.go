@@ -11,28 +11,51 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Proto.Actor's remote sees a frame as a protobuf BytesValue. Its default codec would copy each frame twice, into
-// zeroed memory. This file avoids those copies on both the sending and the receiving side.
+// Proto.Actor's remote sees a frame as a protobuf BytesValue, and a chunk as a message of a type of its own, whose encoding
+// is the chunk itself. Its default codec would copy each twice, into zeroed memory. This file avoids those copies on both
+// the sending and the receiving side.
 
 // fieldValue is the number of a BytesValue's one field.
 const fieldValue = 1
 
-// encodedPayload is a BytesValue that is already encoded.
+// The protobuf type names of a frame and of a chunk.
+const (
+	frameTypeName = "google.protobuf.BytesValue"
+	chunkTypeName = "troupe.Chunk"
+)
+
+// encodedPayload is a frame or a chunk that is already encoded. It never changes.
 type encodedPayload struct {
-	protoreflect.Message // an empty BytesValue, which supplies the protobuf type name
+	protoreflect.Message // frameType or chunkType, which supplies the type name
 	encoded              []byte
 }
 
-var emptyValue = new(wrapperspb.BytesValue).ProtoReflect()
+var (
+	frameType = new(wrapperspb.BytesValue).ProtoReflect()
+	chunkType = chunkMessage{frameType}
+)
+
+type (
+	chunkMessage    struct{ protoreflect.Message }
+	chunkDescriptor struct{ protoreflect.MessageDescriptor }
+)
+
+// Descriptor implements protoreflect.Message.
+func (m chunkMessage) Descriptor() protoreflect.MessageDescriptor {
+	return chunkDescriptor{m.Message.Descriptor()}
+}
+
+// FullName implements protoreflect.Descriptor.
+func (chunkDescriptor) FullName() protoreflect.FullName { return chunkTypeName }
 
 // beginPayload returns the start of a BytesValue, with room for the frame that has to be appended.
-func (p *peerConn) beginPayload(frameSize int) []byte {
-	return appendFieldHead(p.spare.take(1+maxUvarint+frameSize), fieldValue, frameSize)
+func beginPayload(frameSize int) []byte {
+	return appendFieldHead(make([]byte, 0, 1+maxUvarint+frameSize), fieldValue, frameSize)
 }
 
 // encodePayload concatenates the parts of a frame, and encodes the result as a BytesValue.
-func (p *peerConn) encodePayload(frame ...[]byte) []byte {
-	return peermsg.Parts(frame).AppendTo(p.beginPayload(peermsg.Parts(frame).Len()))
+func encodePayload(frame ...[]byte) *encodedPayload {
+	return &encodedPayload{frameType, peermsg.Parts(frame).AppendTo(beginPayload(peermsg.Parts(frame).Len()))}
 }
 
 // ProtoReflect implements proto.Message.
@@ -66,7 +89,10 @@ var framesID = func() (id int32) {
 }()
 
 // Deserialize implements remote.Serializer. It does not validate b, because inbound.check has already done so.
-func (frameSerializer) Deserialize(_ string, b []byte) (any, error) {
+func (frameSerializer) Deserialize(typeName string, b []byte) (any, error) {
+	if typeName == chunkTypeName {
+		return chunk(b), nil
+	}
 	value, _ := leadingField(fieldValue, b)
 	return frame(value), nil
 }
@@ -81,6 +107,4 @@ func (frameSerializer) Serialize(message any) ([]byte, error) {
 }
 
 // GetTypeName implements remote.Serializer.
-func (frameSerializer) GetTypeName(any) (string, error) {
-	return string(emptyValue.Descriptor().FullName()), nil
-}
+func (frameSerializer) GetTypeName(any) (string, error) { return frameTypeName, nil }

@@ -20,7 +20,6 @@ type peerConn struct {
 	network *Network
 	peer    wire.ServerID
 	pid     *actor.PID // PID of the actor on the other server that receives frames
-	spare   spareBuffer
 
 	peerHello      atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
 	inbound        atomic.Pointer[inboundStream] // the stream on which the link last came up
@@ -132,7 +131,7 @@ func (p *peerConn) dial(id uint64, hello []byte) {
 	if p.state == streamIdle && !p.retired && p.network.done.Err() == nil {
 		p.state = streamDialing
 		p.sentID = id
-		p.send(p.encodePayload(hello))
+		p.send(encodePayload(hello))
 	}
 }
 
@@ -142,27 +141,25 @@ func (p *peerConn) sendHello(id uint64, hello []byte) {
 	defer p.mu.Unlock()
 	if p.state == open {
 		p.sentID = id
-		p.send(p.encodePayload(hello))
+		p.send(encodePayload(hello))
 	}
 }
 
 // frameLocked concatenates parts into one frame, and sends it as sendFrameLocked does.
 func (p *peerConn) frameLocked(parts ...[]byte) {
-	p.sendFrameLocked(p.encodePayload(parts...), peermsg.Parts(parts).Len())
+	p.sendFrameLocked(encodePayload(parts...), peermsg.Parts(parts).Len())
 }
 
 // sendFrameLocked sends the payload of a frame, or drops it unless the stream is open. The caller must hold p.mu.
-func (p *peerConn) sendFrameLocked(payload []byte, frameSize int) {
+func (p *peerConn) sendFrameLocked(payload *encodedPayload, frameSize int) {
 	if p.state == open {
 		p.out.estimator.OnSent(frameSize)
 		p.send(payload)
 	}
 }
 
-// send passes a payload to Proto.Actor's remote, which then owns it.
-func (p *peerConn) send(payload []byte) {
-	p.network.o.System.Root.Send(p.pid, &encodedPayload{emptyValue, payload})
-}
+// send passes a payload to Proto.Actor's remote.
+func (p *peerConn) send(payload *encodedPayload) { p.network.o.System.Root.Send(p.pid, payload) }
 
 // closeStream closes the outbound stream, and reports true if there is none. The link actor is notified once it has
 // ended.

@@ -32,8 +32,11 @@ func (n *Network) spawnReceiver() (err error) {
 
 // Receive implements actor.Actor.
 func (receiverActor) Receive(c actor.Context) {
-	f, ok := c.Message().(frame)
-	if !ok {
+	f, isFrame := c.Message().(frame)
+	data, isChunk := c.Message().(chunk)
+	if isChunk {
+		f = frame(data)
+	} else if !isFrame {
 		return
 	}
 	in := streamOf(c)
@@ -47,7 +50,7 @@ func (receiverActor) Receive(c actor.Context) {
 			supervise.RecordAction(c, c.Self(), supervise.ClosedConnection)
 		}
 	}()
-	in.onFrame(f)
+	in.onFrame(f, isChunk)
 	c.Respond(frameHandled{})
 }
 

@@ -156,7 +156,7 @@ func (p *peerConn) resumeOnce(ctx context.Context, stream *resumableConn, step t
 	if err := c.SetReadDeadline(time.Time{}); err != nil {
 		return err
 	}
-	return stream.onAnswer(answer, &segment{stream: c.Conn, socket: c.Socket, closer: c})
+	return stream.onAnswer(answer, &segment{stream: c.Conn, socket: c.Socket, isPlain: c.IsPlain(), closer: c})
 }
 
 // exchangePrefaces returns nil if a server answers on a dialed connection. A proxy would accept the connection without one.

@@ -16,6 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // mergedPair returns two servers whose streams share the connection that server 1 has dialed, and which never give up their link.
@@ -67,7 +68,7 @@ func TestReconnect_DeliversEachMessageOnceAndInOrder(t *testing.T) {
 	for name, security := range map[string]quorumport.Security{"plain": {}, "TLS": secret(t, aSecret)} {
 		t.Run(name, func(t *testing.T) {
 			f, a, b := mergedPair(t, setup{security: security})
-			message := func(i uint64) []byte { return bytes.Repeat(number(i), 1+int(i*i*i%20_000)) }
+			message := func(i uint64) []byte { return bytes.Repeat(number(i), 1+int(i*i*i%20_000)*int(1+i%7/6*4)) }
 			const perRound = 60
 			for round := range uint64(3) {
 				for i := round * perRound; i < (round+1)*perRound; i++ {
@@ -194,15 +195,15 @@ func TestReconnect_RetainsOnlyWhatIsUnconfirmed(t *testing.T) {
 		return func() bool {
 			stream.mu.Lock()
 			defer stream.mu.Unlock()
-			return len(stream.unconfirmed.chunks) <= bytes/retainedChunkSize+2
+			return peermsg.Parts(stream.unconfirmed.parts).Len() <= bytes
 		}
 	}
 	wait.Until(t, "a peer that sends nothing confirms most bytes", retainsAtMost(maxUnconfirmedBytes))
 	for range 3 {
 		b.send(1, one([]byte("ack")))
 		receive(t, "an answer", a.links[2].got)
-		wait.Until(t, "an answer confirms the rest", retainsAtMost(confirmationBytes))
-		a.send(2, one(make([]byte, 300_000)))
+		wait.Until(t, "an answer confirms the rest", retainsAtMost(1000)) // at most the last fragment is left
+		a.send(2, one(make([]byte, 70_000)))                              // less than confirmationBytes
 		receive(t, "a message", b.links[1].got)
 	}
 }
@@ -210,24 +211,23 @@ func TestReconnect_RetainsOnlyWhatIsUnconfirmed(t *testing.T) {
 func TestRetainedBytes_MatchASlice(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{})
 	dice := rand.New(random)
-	sizes := []int{0, 1, 100, retainedChunkSize - 101, retainedChunkSize, 3 * retainedChunkSize}
-	var r retainedBytes
-	r.skip(retainedChunkSize + 101)
+	sizes := []int{0, 1, 100, 101, 1000}
+	r := retainedBytes{start: 101, end: 101}
 	var want []byte
 	for step := range 1000 {
 		size := sizes[dice.IntN(len(sizes))]
 		if dice.IntN(5) < 2 {
 			b := make([]byte, size)
 			_, _ = random.Read(b) // it never fails
-			r.append(b)
+			r.append([][]byte{b[:size/3], b[size/3:]})
 			want = append(want, b...)
 		} else {
 			size = min(size, len(want))
 			r.dropBefore(r.start + uint64(size))
 			want = want[size:]
 		}
-		if got := slices.Concat(slices.Collect(r.parts())...); !bytes.Equal(got, want) || len(r.chunks) > len(want)/retainedChunkSize+2 {
-			t.Fatalf("step %d: %d bytes in %d chunks differ from the %d expected", step, len(got), len(r.chunks), len(want))
+		if got := slices.Concat(r.parts...); !bytes.Equal(got, want) || r.end-r.start != uint64(len(want)) {
+			t.Fatalf("step %d: %d bytes in %d parts differ from the %d expected", step, len(got), len(r.parts), len(want))
 		}
 	}
 }

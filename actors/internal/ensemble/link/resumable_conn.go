@@ -13,7 +13,7 @@ import (
 )
 
 // resumableConn is a stream of bytes that can continue on a new connection: see reconnect.go. Each end counts the bytes, and
-// retains those that it has written until the other end confirms them. One goroutine at a time reads. Write never blocks.
+// retains those that it has written until the other end confirms them. One goroutine at a time reads. A write never blocks.
 type resumableConn struct {
 	first *segment
 
@@ -33,15 +33,27 @@ type resumableConn struct {
 
 // segment is one connection of a resumableConn.
 type segment struct {
-	stream io.ReadWriter // socket, or TLS on top of it
-	socket *quorumport.Socket
-	closer io.Closer // for the first segment, it also ends the context of an accepted stream
+	stream  io.ReadWriter // socket, or TLS on top of it
+	socket  *quorumport.Socket
+	isPlain bool      // stream has no TLS
+	closer  io.Closer // for the first segment, it also ends the context of an accepted stream
 
 	readBefore uint64 // what the sockets of all earlier segments have read
 
 	// Only for the reader, once the segment is current.
 	offset       uint64 // of the next byte from stream
 	mayBeGivenUp bool   // nothing shows yet that the dialing end has received the answer to its request
+}
+
+// write writes bytes that never change. If that fails, so does the next read.
+func (s *segment) write(parts [][]byte) {
+	if s.isPlain {
+		_ = s.socket.WriteShared(parts)
+		return
+	}
+	for _, part := range parts {
+		_, _ = s.stream.Write(part)
+	}
 }
 
 var errCannotResume = errors.New("the peer does not know this link")
@@ -108,17 +120,15 @@ func isPathFailure(err error) bool {
 	return errors.Is(err, syscall.ETIMEDOUT) || errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH)
 }
 
-// Write implements io.Writer.
-func (c *resumableConn) Write(b []byte) (int, error) {
+// write writes bytes, and refers to them until they are confirmed. They must never change.
+func (c *resumableConn) write(parts [][]byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n, err := c.current.Load().stream.Write(b) // first, so that the copy adds no latency
-	if c.isEnabled.Load() {
-		c.unconfirmed.append(b)
-	} else {
-		c.unconfirmed.skip(len(b))
+	c.current.Load().write(parts)
+	c.unconfirmed.append(parts)
+	if !c.isEnabled.Load() {
+		c.unconfirmed.dropBefore(c.unconfirmed.end)
 	}
-	return n, err
 }
 
 // confirm forgets the bytes before an offset. It returns false if not that many were written.
@@ -191,9 +201,7 @@ func (c *resumableConn) moveToLocked(next *segment) {
 	old := c.current.Swap(next)
 	c.disconnect(old)
 	c.changed.Broadcast()
-	for part := range c.unconfirmed.parts() {
-		_, _ = next.stream.Write(part) // the reader sees the connection fail
-	}
+	next.write(c.unconfirmed.parts)
 }
 
 // bytesRead returns how much the sockets have read, which grows even within a TLS record or among repeated bytes.

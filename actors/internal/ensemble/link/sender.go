@@ -11,6 +11,7 @@ import (
 	"troupe/cluster/backlog"
 	"troupe/cluster/silence"
 	"troupe/wire/peermsg"
+	"troupe/wire/schema"
 )
 
 // sender writes messages to a peer's outbound stream. Other actors call it directly, bypassing the link actor, because
@@ -27,6 +28,7 @@ type outboundState struct {
 	nonce      uint64 // the handshake nonce that outbound frames carry
 	sent       uint64 // number of frames sent
 	maxMessage uint64 // the peer's maximum message size, in bytes
+	hasChunks  bool   // the peer knows announcements and chunks
 	bypass     *bypass
 	estimator  backlog.Estimator
 	estimate   backlog.Estimate // as of the last heartbeat
@@ -41,11 +43,14 @@ func (p *peerConn) sendMessages(all, urgent []peermsg.Parts) {
 		switch {
 		case uint64(size) > p.out.maxMessage:
 			p.breakLocked(fmt.Errorf("cannot send a message of %d bytes: server %d accepts at most %d", size, p.peer, p.out.maxMessage))
-		case size > fragmentSize-maxUvarint:
-			p.sendFragments(all[0])
+		case !isLarge(all[0]):
+			all = all[p.sendPacked(all):]
+		case p.out.hasChunks:
+			p.sendAnnounced(all[0])
 			all = all[1:]
 		default:
-			all = all[p.sendPacked(all):]
+			p.sendFragments(all[0])
+			all = all[1:]
 		}
 	}
 	if p.out.up && len(urgent) > 0 {
@@ -56,43 +61,27 @@ func (p *peerConn) sendMessages(all, urgent []peermsg.Parts) {
 	}
 }
 
+// isLarge reports whether a message gets frames of its own: see large_messages.go.
+func isLarge(m peermsg.Parts) bool { return m.Len() >= schema.MinSharedBytes }
+
 // framedSize returns the size of an unfragmented message in a frame, including its length prefix.
 func framedSize(m peermsg.Parts) int { return m.Len() + uvarintSize(uint64(m.Len())) }
 
 // maxUvarint is the maximum size of a message's length prefix, in bytes.
 const maxUvarint = 5
 
-// sendPacked sends as many of the first messages as fit into one frame, and returns their number.
+// sendPacked sends as many of the first small messages as fit into one frame, and returns their number.
 func (p *peerConn) sendPacked(all []peermsg.Parts) (n int) {
 	size := 0
-	for ; n < len(all) && size+framedSize(all[n]) <= fragmentSize; n++ {
+	for ; n < len(all) && !isLarge(all[n]) && size+framedSize(all[n]) <= fragmentSize; n++ {
 		size += framedSize(all[n])
 	}
-	b := append(p.beginPayload(headerSize+size), p.next(kindMessages)...)
+	b := append(beginPayload(headerSize+size), p.next(kindMessages)...)
 	for _, m := range all[:n] {
 		b = m.AppendTo(binary.AppendUvarint(b, uint64(m.Len())))
 	}
-	p.sendFrameLocked(b, headerSize+size)
+	p.sendFrameLocked(&encodedPayload{frameType, b}, headerSize+size)
 	return n
-}
-
-// sendFragments sends one large message in several frames.
-func (p *peerConn) sendFragments(m peermsg.Parts) {
-	frame := make([][]byte, 1, 8) // the first element is for the header
-	free := fragmentSize
-	for _, part := range m {
-		for len(part) > free {
-			frame[0] = p.next(kindFragment)
-			p.frameLocked(append(frame, part[:free])...)
-			part = part[free:]
-			frame = frame[:1]
-			free = fragmentSize
-		}
-		frame = append(frame, part)
-		free -= len(part)
-	}
-	frame[0] = p.next(kindLastFragment)
-	p.frameLocked(frame...)
 }
 
 // next assigns the next sequence number, and returns a frame header with that number.
@@ -126,12 +115,12 @@ func (p *peerConn) breakLocked(why error) {
 	}
 }
 
-// enableSending enables sending when the link comes up. link is the nonce for outbound frames, and maxMessage is the peer's
-// message size limit.
-func (p *peerConn) enableSending(link, maxMessage uint64) {
+// enableSending enables sending when the link comes up. link is the nonce for outbound frames.
+func (p *peerConn) enableSending(link uint64, peer *peermsg.Hello) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.out = outboundState{up: true, nonce: link, maxMessage: maxMessage, bypass: newBypass(p.network.done)}
+	p.out = outboundState{up: true, nonce: link, maxMessage: peer.MaxMessageBytes, bypass: newBypass(p.network.done),
+		hasChunks: peer.LinkVersions.High >= minVersionForChunks}
 }
 
 // disableSending disables sending. Later messages are dropped.
@@ -180,29 +169,40 @@ func (s *inboundState) end() {
 	s.fragments = reassembly{}
 }
 
-// onFrame processes a frame on a stream that has been accepted. It is not called for hellos.
-func (in *inboundStream) onFrame(b []byte) {
+// onFrame processes a frame or a chunk on a stream that has been accepted. It is not called for hellos.
+func (in *inboundStream) onFrame(b []byte, isChunk bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if !in.up {
-		in.network.counters.StaleFrames.Add(1)
-		return
-	}
-	kind, link, seq, payload, err := decodeFrame(b)
+	var err error
 	switch {
-	case err != nil:
-	case link != in.nonce:
-		err = errors.New("protocol error: the peer sent a frame that belongs to a different connection")
-	case seq != in.received.Load()+1:
-		err = fmt.Errorf("the peer's frames are out of order: frame %d came after %d", seq, in.received.Load())
+	case !in.up:
+		in.network.counters.StaleFrames.Add(1)
+	case isChunk:
+		in.received.Add(1)
+		err = in.fragments.addChunk(b)
 	default:
-		in.received.Store(seq)
-		err = in.onPayload(kind, payload)
+		err = in.onNumberedFrame(b)
 	}
 	if err != nil {
 		in.up = false
+		in.fragments = reassembly{}
 		in.peerConn.notifyLink(&directionFailed{in: in, cause: err})
 	}
+}
+
+// onNumberedFrame checks a frame's header, and processes its payload.
+func (in *inboundStream) onNumberedFrame(b []byte) error {
+	kind, link, seq, payload, err := decodeFrame(b)
+	switch {
+	case err != nil:
+		return err
+	case link != in.nonce:
+		return errors.New("protocol error: the peer sent a frame that belongs to a different connection")
+	case seq != in.received.Load()+1:
+		return fmt.Errorf("the peer's frames are out of order: frame %d came after %d", seq, in.received.Load())
+	}
+	in.received.Store(seq)
+	return in.onPayload(kind, payload)
 }
 
 // onPayload processes a frame's payload by its kind.
@@ -210,13 +210,16 @@ func (in *inboundStream) onPayload(kind byte, payload []byte) error {
 	switch kind {
 	case kindMessages:
 		return eachMessage(payload, in.deliver)
+	case kindAnnouncement:
+		return in.fragments.announce(payload, in.limit)
 	case kindFragment:
-		return in.fragments.add(payload, in.limit)
+		return in.fragments.addFragment(payload, in.limit)
 	case kindLastFragment:
-		if err := in.fragments.add(payload, in.limit); err != nil {
+		message, err := in.fragments.finish(payload, in.limit)
+		if err != nil {
 			return err
 		}
-		return in.deliver(in.fragments.assemble())
+		return in.deliver(message)
 	case kindHeartbeat:
 		return in.onHeartbeat(payload)
 	case kindGoodbye:

@@ -33,16 +33,15 @@ import (
 type tcpOutbound struct {
 	ctx    context.Context
 	dialed *packetConn
-	spare  *spareBuffer
 	// mergeTarget is the accepted connection that the stream should move to, from when the link is up.
 	mergeTarget atomic.Pointer[packetConn]
 	merged      atomic.Bool   // the stream has moved to mergeTarget
 	released    chan struct{} // closed when the peer has moved its stream to dialed, which tcpInbound then reads
 }
 
-func newTCPOutbound(ctx context.Context, dialed *packetConn, spare *spareBuffer) *tcpOutbound {
+func newTCPOutbound(ctx context.Context, dialed *packetConn) *tcpOutbound {
 	context.AfterFunc(ctx, dialed.cancel)
-	return &tcpOutbound{ctx: ctx, dialed: dialed, spare: spare, released: make(chan struct{})}
+	return &tcpOutbound{ctx: ctx, dialed: dialed, released: make(chan struct{})}
 }
 
 // SendMsg sends a RemoteMessage without blocking.
@@ -57,7 +56,6 @@ func (o *tcpOutbound) SendMsg(message any) error {
 		}
 		conn = target
 	}
-	defer o.spare.put(m.GetMessageBatch()) // a write copies what the socket does not accept at once
 	return conn.writeMessage(m)
 }
 
@@ -67,10 +65,10 @@ func (o *tcpOutbound) mayMerge(m *remote.RemoteMessage) bool {
 	return o.merged.Load() || firstFrameKind(m) != kindHello
 }
 
-// firstFrameKind returns the kind of a batch's first frame, or 0 if there is none.
+// firstFrameKind returns the kind of a batch's first frame, or 0 if there is none or it is a chunk.
 func firstFrameKind(m *remote.RemoteMessage) byte {
 	envelopes := m.GetMessageBatch().GetEnvelopes()
-	if len(envelopes) == 0 {
+	if len(envelopes) == 0 || chunkOf(m) != nil {
 		return 0
 	}
 	value, _ := leadingField(fieldValue, envelopes[0].MessageData)
@@ -82,7 +80,7 @@ func firstFrameKind(m *remote.RemoteMessage) byte {
 
 // RecvMsg returns the peer's connect response, and after that blocks until the stream ends.
 func (o *tcpOutbound) RecvMsg(message any) error {
-	kind, err := o.dialed.read(message.(*remote.RemoteMessage), quorumport.MaxUnauthenticatedBytes)
+	kind, err := o.dialed.read(message.(*remote.RemoteMessage), quorumport.MaxUnauthenticatedBytes, nil)
 	conn := o.dialed
 	switch {
 	case err != nil || kind == packetMessage:
@@ -109,6 +107,8 @@ type tcpInbound struct {
 	current  *packetConn                 // the connection that carries the stream; only for the reading goroutine
 	reverse  atomic.Pointer[tcpOutbound] // the link's other stream, if the peer may merge onto its connection
 	mergedTo atomic.Pointer[packetConn]  // the connection that carries the stream after a merge
+
+	chunkMemory func(size int) []byte // see readPacket
 }
 
 // serveTCP answers the preface of a connection, and passes its stream to Proto.Actor's remote.
@@ -141,10 +141,10 @@ func (i *tcpInbound) RecvMsg(message any) error {
 		if !i.socket.IsTrusted() {
 			limit = quorumport.MaxUnauthenticatedBytes
 		}
-		kind, err := i.current.read(message.(*remote.RemoteMessage), limit)
+		kind, err := i.current.read(message.(*remote.RemoteMessage), limit, i.chunkMemory)
 		switch {
 		case err != nil:
-		case kind == packetMessage:
+		case kind == packetMessage, kind == packetChunk:
 			return nil
 		case kind == packetMerge && i.socket.IsTrusted():
 			err = i.followMerge()

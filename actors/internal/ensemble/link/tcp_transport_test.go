@@ -60,20 +60,16 @@ func TestTCPTransport_WritesOnTheSendersGoroutine(t *testing.T) {
 	p.mu.Unlock()
 	var inline atomic.Bool
 	conn.writeMu.Lock()
-	next := conn.writer
-	conn.writer = writerFunc(func(b []byte) (int, error) {
+	next := conn.send
+	conn.send = func(parts [][]byte) {
 		if bytes.Contains(debug.Stack(), []byte(t.Name())) {
 			inline.Store(true)
 		}
-		return next.Write(b)
-	})
+		next(parts)
+	}
 	conn.writeMu.Unlock()
 	wait.Until(t, "this goroutine writes its own message", func() bool { exchange(t, a, b); return inline.Load() })
 }
-
-type writerFunc func([]byte) (int, error)
-
-func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // TestTCPTransport_QueueWhileThePeerDoesNotRead: a sender does not block, in either direction, and order is kept when
 // writes change from direct to queued and back.
@@ -126,14 +122,17 @@ func TestTCPTransport_RefusesBadInput(t *testing.T) {
 		sent []byte
 		want string
 	}{
-		"unknown type":             {packet(99, nil), "malformed packet"},
-		"large before the Hello":   {appendPacketHeader(nil, packetMessage, quorumport.MaxUnauthenticatedBytes+1), "malformed packet"},
-		"not protobuf":             {packet(packetMessage, []byte{0xff}), "malformed packet"},
-		"merge before the Hello":   {packet(packetMerge, nil), "unexpected type"},
-		"stray acknowledgement":    {packet(packetMergeAck, nil), "unexpected type"},
-		"another actor":            {messagePacket(t, toOtherActor), "unknown recipient"},
-		"a frame before the Hello": {messagePacket(t, framed(encodeFrameHeader(kindMessages, 5, 1), nil)), "handshake"},
-		"an id that is in use":     {messagePacket(t, framed(validHello(), nil)), "id 2"},
+		"unknown type":                   {packet(99, nil), "malformed packet"},
+		"large before the Hello":         {appendPacketHeader(nil, packetMessage, quorumport.MaxUnauthenticatedBytes+1), "malformed packet"},
+		"not protobuf":                   {packet(packetMessage, []byte{0xff}), "malformed packet"},
+		"merge before the Hello":         {packet(packetMerge, nil), "unexpected type"},
+		"stray acknowledgement":          {packet(packetMergeAck, nil), "unexpected type"},
+		"another actor":                  {messagePacket(t, toOtherActor), "unknown recipient"},
+		"a frame before the Hello":       {messagePacket(t, framed(encodeFrameHeader(kindMessages, 5, 1), nil)), "handshake"},
+		"a chunk before the Hello":       {packet(packetChunk, []byte("x")), "handshake"},
+		"an empty chunk":                 {packet(packetChunk, nil), "malformed packet"},
+		"a large chunk before the Hello": {appendPacketHeader(nil, packetChunk, quorumport.MaxUnauthenticatedBytes+1), "malformed packet"},
+		"an id that is in use":           {messagePacket(t, framed(validHello(), nil)), "id 2"},
 	} {
 		conn := raw(t, a)
 		if _, err := conn.Write(append([]byte(tcpPreface), c.sent...)); err != nil {
@@ -143,7 +142,7 @@ func TestTCPTransport_RefusesBadInput(t *testing.T) {
 		if answer, err := readPreface(packets.reader); string(answer) != tcpPreface {
 			t.Fatalf("%s: preface = %q, %v", name, answer, err)
 		}
-		_, err := packets.read(new(remote.RemoteMessage), maxBatch)
+		_, err := packets.read(new(remote.RemoteMessage), maxBatch, nil)
 		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want FailedPrecondition with %q", name, err, c.want)
 		}
@@ -161,6 +160,7 @@ func FuzzReadPacket(f *testing.F) {
 		packet(packetMergeAck, nil), packet(packetStatus, []byte("\x09refused"))))
 	f.Add(appendPacketHeader(nil, packetMessage, 1<<24-1))
 	f.Add(packet(packetStatus, nil))
+	f.Add(packet(packetChunk, []byte("chunk")))
 	const limit = 1000
 	in := &inboundStream{network: &Network{o: NetworkOptions{Self: 1}}}
 	f.Fuzz(func(t *testing.T, input []byte) {
@@ -168,7 +168,7 @@ func FuzzReadPacket(f *testing.F) {
 		for i, source := range []io.Reader{bytes.NewReader(input), iotest.OneByteReader(bytes.NewReader(input))} {
 			r, encoded := bufio.NewReaderSize(source, 256), []byte(nil)
 			for ; ; counts[i]++ {
-				kind, body, err := readPacket(r, limit)
+				kind, body, err := readPacket(r, limit, func(size int) []byte { return make([]byte, size) })
 				if errors.Is(err, errBadPacket) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 					break
 				}
@@ -179,7 +179,7 @@ func FuzzReadPacket(f *testing.F) {
 				if kind == packetStatus && decodeStatus(body) == nil {
 					t.Fatalf("status %x is no error", body)
 				}
-				if m := new(remote.RemoteMessage); kind == packetMessage && newCodec().decode(body, m, new(batchMemory)) == nil {
+				if m := new(remote.RemoteMessage); kind == packetMessage && newCodec().decode(body, m) == nil {
 					_, _ = firstFrameKind(m), in.check(m.GetMessageBatch()) // must not panic
 				}
 			}

@@ -59,7 +59,7 @@ func observerInfo() []byte {
 
 // firstAnswerByte sends a message on a connection of its own. The answer is empty if the peer hangs up.
 func (p *peerConn) firstAnswerByte(ctx context.Context, firstAddress int, message []byte) ([]byte, error) {
-	conn, _, err := p.connectSecurely(ctx, firstAddress)
+	conn, err := p.connectSecurely(ctx, firstAddress)
 	if err != nil {
 		return nil, err
 	}

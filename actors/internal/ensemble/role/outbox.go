@@ -11,7 +11,7 @@ import (
 )
 
 // Outbox encodes an actor's messages to other servers. It buffers them until the actor has handled the current batch of
-// its mailbox (see protoactor.BatchFlusher), and then sends them together. It reuses its memory after each Flush.
+// its mailbox (see protoactor.BatchFlusher), and then sends them together.
 type Outbox struct {
 	senders       *Senders
 	packer        *peermsg.Packer
@@ -70,30 +70,25 @@ func (o *Outbox) buffer(to wire.ServerID, msg peermsg.PeerMessage) {
 	o.bufferedBytes += packed.Len()
 }
 
-// batchFor returns the batch for a server. A new one takes over the memory of one that has been flushed.
+// batchFor returns the batch for a server, which may be new.
 func (o *Outbox) batchFor(to wire.ServerID) *peerBatch {
 	i := slices.IndexFunc(o.buffered, func(b peerBatch) bool { return b.to == to })
 	if i < 0 {
 		i = len(o.buffered)
-		o.buffered = slices.Grow(o.buffered, 1)[:i+1]
-		o.buffered[i].to = to
+		o.buffered = append(o.buffered, peerBatch{to: to})
 	}
 	return &o.buffered[i]
 }
 
 // Flush sends all buffered messages.
 func (o *Outbox) Flush() {
-	for i := range o.buffered {
-		b := &o.buffered[i]
+	for _, b := range o.buffered {
 		// The sender is missing if the server was removed after the message was buffered.
 		if sender := o.senders.Get(b.to); sender != nil {
 			sender.Send(b.Send)
 		}
-		clear(b.Messages)
-		clear(b.Urgent)
-		b.Send = Send{Messages: b.Messages[:0], Urgent: b.Urgent[:0]}
 	}
+	clear(o.buffered)
 	o.buffered = o.buffered[:0]
 	o.bufferedBytes = 0
-	o.packer.Release()
 }

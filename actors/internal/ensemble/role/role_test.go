@@ -74,8 +74,8 @@ func TestOutbox_LetsARenewalOvertakeWritesButNotItsTouches(t *testing.T) {
 	}
 }
 
-// TestOutbox_ReusedMemoryCarriesNoEarlierMessage: each server gets exactly its own messages, in order. Server 4 has no Sender.
-func TestOutbox_ReusedMemoryCarriesNoEarlierMessage(t *testing.T) {
+// TestOutbox_SortsMessagesByServer: each server gets exactly its own messages, in order. Server 4 has no Sender.
+func TestOutbox_SortsMessagesByServer(t *testing.T) {
 	got, want := map[wire.ServerID][]peermsg.PeerMessage{}, map[wire.ServerID][]peermsg.PeerMessage{}
 	senders := &Senders{}
 	for id := range wire.ServerID(4) {

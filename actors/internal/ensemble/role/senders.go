@@ -16,7 +16,7 @@ type Send struct {
 
 // Sender transmits messages to one server, or drops them if the link is down. Any goroutine may call it.
 type Sender interface {
-	// Send never blocks. Like io.Writer, it copies what it keeps: the caller reuses the memory afterwards.
+	// Send never blocks. It may keep the parts of the messages for as long as it likes, so they must never change.
 	Send(Send)
 }
 

@@ -3,9 +3,9 @@ package nonblock
 import (
 	"bytes"
 	"errors"
-	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -28,54 +28,62 @@ func socketPair(t *testing.T) (first, second uintptr, closeFirst func() error) {
 	return uintptr(fds[0]), uintptr(fds[1]), files[0].Close
 }
 
-func TestWriteAndRead_TransferMoreThanTheSocketHolds(t *testing.T) {
+// readAll appends what has arrived.
+func readAll(t *testing.T, fd uintptr, got []byte) []byte {
+	t.Helper()
+	for buffer := make([]byte, 64<<10); ; {
+		n, err := syscall.Read(int(fd), buffer)
+		if errors.Is(err, syscall.EAGAIN) {
+			return got
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, buffer[:n]...)
+	}
+}
+
+// writers has each function of the package, as one that returns how many bytes it has written.
+var writers = map[string]func(fd uintptr, b []byte) (int, error){
+	"Write": func(fd uintptr, b []byte) (int, error) {
+		unwritten, err := Write(fd, b)
+		return len(b) - len(unwritten), err
+	},
+	"WriteParts": func(fd uintptr, b []byte) (int, error) { return WriteParts(fd, slices.Collect(slices.Chunk(b, 1000))) },
+}
+
+func TestWrite_TransfersMoreThanTheSocketHolds(t *testing.T) {
 	want := make([]byte, 4<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(want) // never fails
-
-	for _, size := range []int{1000, 1 << 20} { // below and above the limit for a raw system call
+	for name, write := range writers {
 		writer, reader, _ := socketPair(t)
 		var got []byte
-		timesFull, buffer := 0, make([]byte, size)
+		timesFull := 0
 		for sent := 0; sent < len(want); {
-			part := want[sent:min(sent+size, len(want))]
-			unwritten, err := Write(writer, part)
+			n, err := write(writer, want[sent:])
 			if err != nil {
-				t.Fatal(err)
+				t.Fatal(name, err)
 			}
-			sent += len(part) - len(unwritten)
-			if len(unwritten) > 0 {
+			sent += n
+			if n == 0 {
 				timesFull++
-			} else if sent < len(want) {
-				continue
-			}
-			for n := -1; n != 0; got = append(got, buffer[:n]...) {
-				n, err = Read(reader, buffer)
-				if err != nil {
-					t.Fatal(err)
-				}
+				got = readAll(t, reader, got)
 			}
 		}
-		if timesFull == 0 || !bytes.Equal(got, want) {
-			t.Errorf("parts of %d bytes: the socket was full %d times; %d bytes arrived, equal: %v", size, timesFull, len(got), bytes.Equal(got, want))
+		if got = readAll(t, reader, got); timesFull == 0 || !bytes.Equal(got, want) {
+			t.Errorf("%s: the socket was full %d times; %d bytes arrived, equal: %v", name, timesFull, len(got), bytes.Equal(got, want))
 		}
 	}
 }
 
-func TestWriteAndRead_ReportAClosedPeer(t *testing.T) {
+func TestWrite_ReportsAClosedPeer(t *testing.T) {
 	_, socket, closePeer := socketPair(t)
-	if n, err := Read(socket, make([]byte, 1)); n != 0 || err != nil {
-		t.Errorf("Read without data = %d, %v, want 0, nil", n, err)
-	}
-	if _, err := Read(socket, nil); !errors.Is(err, io.ErrShortBuffer) {
-		t.Errorf("Read into an empty buffer: %v, want io.ErrShortBuffer", err)
-	}
 	if err := closePeer(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(socket, make([]byte, 1)); err != io.EOF {
-		t.Errorf("Read: %v, want io.EOF", err)
-	}
-	if unwritten, err := Write(socket, []byte("x")); len(unwritten) != 1 || !errors.Is(err, syscall.EPIPE) {
-		t.Errorf("Write = %q, %v, want the data and EPIPE", unwritten, err)
+	for name, write := range writers {
+		if n, err := write(socket, []byte("x")); n != 0 || !errors.Is(err, syscall.EPIPE) {
+			t.Errorf("%s = %d, %v, want 0 and EPIPE", name, n, err)
+		}
 	}
 }
