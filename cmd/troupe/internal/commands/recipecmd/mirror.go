@@ -19,7 +19,6 @@ import (
 
 	"troupe/actors/security/grants"
 	"troupe/cmd/troupe/internal/cmdutil/output"
-	"troupe/cmd/troupe/internal/data/atomicdir"
 	"troupe/cmd/troupe/internal/data/livetree"
 	"troupe/cmd/troupe/internal/wrapped"
 	"troupe/wire/recipe"
@@ -94,10 +93,9 @@ type mirrorCommand struct {
 	subtree     *livetree.Follower // nil unless the destination is a directory
 
 	// Only watch uses these.
-	pathSeen   bool            // the path of the instances has existed
-	leftOut    map[string]bool // the warnings about instances that the latest list leaves out
-	lastTree   *atomicdir.Tree
-	treeNumber int
+	pathSeen bool            // the path of the instances has existed
+	leftOut  map[string]bool // the warnings about instances that the latest list leaves out
+	files    *subtreeFiles
 }
 
 // mirrored is the file or the directory that a mirror keeps.

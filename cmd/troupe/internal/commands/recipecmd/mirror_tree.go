@@ -24,13 +24,10 @@ func (m *mirrorCommand) treeUpdates(ctx context.Context, client *recipe.Client) 
 	return func(yield func(fileUpdate) bool) {
 		for state, err := range m.subtree.States(ctx, client.Conn) {
 			var update fileUpdate
-			switch {
-			case err != nil:
-				update.err = fmt.Errorf("%s is left as it is: %w", m.destination, err)
-			case len(state) == 0:
-				update = m.keepFile(errNoZnode)
-			default:
+			if err == nil {
 				update = m.treeUpdate(state)
+			} else {
+				update.err = fmt.Errorf("%s is left as it is: %w", m.destination, err)
 			}
 			if !yield(update) {
 				return
@@ -40,66 +37,118 @@ func (m *mirrorCommand) treeUpdates(ctx context.Context, client *recipe.Client) 
 }
 
 func (m *mirrorCommand) treeUpdate(state livetree.State) fileUpdate {
-	tree, omitted := filesOf(m.path, state)
-	if m.lastTree == nil || !m.lastTree.Equal(tree) {
-		m.lastTree = tree
-		m.treeNumber++
+	m.files.apply(state.Changed, state.Lookup)
+	if _, exists := state.Lookup(m.path); !exists {
+		return m.keepFile(errNoZnode)
 	}
-	update := fileUpdate{tree: m.lastTree, content: []byte(strconv.Itoa(m.treeNumber))}
+	update := fileUpdate{tree: m.files.tree, content: []byte(strconv.Itoa(m.files.version))}
 	switch {
-	case len(omitted) > maxNamedOmissions:
-		update.warning = fmt.Sprintf("leaving out %s, and %d more", strings.Join(omitted[:maxNamedOmissions], ", "), len(omitted)-maxNamedOmissions)
-	case len(omitted) > 0:
-		update.warning = "leaving out " + strings.Join(omitted, ", ")
-	case len(tree.Entries) == 1:
+	case len(m.files.omitted) > 0:
+		update.warning = "leaving out " + m.files.describeOmitted()
+	case len(update.tree.Entries) == 1:
 		update.warning = fmt.Sprintf("%s has no children, so %s is empty", m.path, m.destination)
-	case len(state) == 1:
+	case m.files.children["."] == 0:
 		update.warning = fmt.Sprintf("%s has no children, so the directory %s has only the file %s", m.path, m.destination, dirtree.DataFile)
 	}
 	return update
 }
 
-// filesOf maps a subtree to files. It also returns, sorted and with the reason, the znodes that no file can stand for. Their
-// descendants are left out with them.
-func filesOf(root string, state livetree.State) (tree *atomicdir.Tree, omitted []string) {
-	prefix := strings.TrimSuffix(root, "/") + "/"
-	kept := make([]string, 0, len(state)) // relative to the root
-	parents := map[string]bool{}
-	refused := map[string]error{}
-znodes:
-	for znode := range state {
-		if znode == root {
+// subtreeFiles maps a changing subtree to files. The cost of a change hardly depends on the size of the subtree.
+type subtreeFiles struct {
+	root    string
+	tree    *atomicdir.Tree
+	version int // rises with each change of the tree
+
+	children map[string]int   // how many of a znode's children are mapped, by its relative path
+	omitted  map[string]error // the znodes that no file can stand for; their descendants are left out with them
+}
+
+func newSubtreeFiles(root string) *subtreeFiles {
+	return &subtreeFiles{root: root, tree: new(atomicdir.Tree), children: map[string]int{}, omitted: map[string]error{}}
+}
+
+// apply maps the changed znodes again, and their parents, which may turn from files into directories or back.
+func (f *subtreeFiles) apply(changed map[string]bool, lookup func(znode string) (data []byte, exists bool)) {
+	affected := make(map[string]bool, len(changed))
+	for znode := range changed {
+		_, exists := lookup(znode)
+		relative, isMapped := f.relative(znode, exists)
+		if !isMapped {
 			continue
 		}
-		relative := znode[len(prefix):]
-		end := len(prefix)
-		for name := range strings.SplitSeq(relative, "/") {
-			end += len(name)
-			if err := dirtree.CheckName(name); err != nil {
-				refused[znode[:end]] = err
-				continue znodes
-			}
-			end++
+		affected[relative] = true
+		if _, existed := f.tree.Entries[relative]; relative != "." && existed != exists {
+			f.countChild(path.Dir(relative), exists)
+			affected[path.Dir(relative)] = true
 		}
-		kept = append(kept, relative)
-		parents[path.Dir(relative)] = true
 	}
-	tree = &atomicdir.Tree{Entries: make(map[string]atomicdir.Entry, len(state))}
-	add := func(relative string, data []byte) {
-		at := dirtree.Locate(relative, data, parents[relative])
+	changes := make(map[string]*atomicdir.Entry, len(affected))
+	for relative := range affected {
+		changes[relative] = nil
+		if f.tree.Entries[relative].IsDir {
+			changes[path.Join(relative, dirtree.DataFile)] = nil
+		}
+		data, exists := lookup(path.Join(f.root, relative))
+		if !exists {
+			continue
+		}
+		at := dirtree.Locate(relative, data, f.children[relative] > 0)
 		if at.Dir != "" {
-			tree.Entries[at.Dir] = atomicdir.Entry{IsDir: true}
+			changes[at.Dir] = &atomicdir.Entry{IsDir: true}
 		}
 		if at.File != "" {
-			tree.Entries[at.File] = atomicdir.Entry{Data: data}
+			changes[at.File] = &atomicdir.Entry{Data: data}
 		}
 	}
-	add(".", state[root])
-	for _, relative := range kept {
-		add(relative, state[prefix+relative])
+	if next := f.tree.With(changes); next != f.tree {
+		f.tree = next
+		f.version++
 	}
-	for _, znode := range slices.Sorted(maps.Keys(refused)) {
-		omitted = append(omitted, fmt.Sprintf("the znode %q (%v)", znode, refused[znode]))
+}
+
+func (f *subtreeFiles) countChild(parent string, isAdded bool) {
+	switch {
+	case isAdded:
+		f.children[parent]++
+	case f.children[parent] > 1:
+		f.children[parent]--
+	default:
+		delete(f.children, parent)
 	}
-	return tree, omitted
+}
+
+// relative returns a znode's path relative to the root, if each name in it can be that of a file. It keeps omitted current.
+func (f *subtreeFiles) relative(znode string, exists bool) (relative string, isMapped bool) {
+	if znode == f.root {
+		return ".", true
+	}
+	relative = znode[len(strings.TrimSuffix(f.root, "/"))+1:]
+	for rest, hasMore := relative, true; hasMore; {
+		var name string
+		name, rest, hasMore = strings.Cut(rest, "/")
+		err := dirtree.CheckName(name)
+		switch {
+		case err == nil:
+			continue
+		case hasMore: // an ancestor is reported
+		case exists:
+			f.omitted[znode] = err
+		default:
+			delete(f.omitted, znode)
+		}
+		return "", false
+	}
+	return relative, true
+}
+
+func (f *subtreeFiles) describeOmitted() string {
+	var named []string
+	for i, znode := range slices.Sorted(maps.Keys(f.omitted)) {
+		if i == maxNamedOmissions {
+			named = append(named, fmt.Sprintf("and %d more", len(f.omitted)-i))
+			break
+		}
+		named = append(named, fmt.Sprintf("the znode %q (%v)", znode, f.omitted[znode]))
+	}
+	return strings.Join(named, ", ")
 }

@@ -39,6 +39,7 @@ func (m *mirrorCommand) prepareDirectory(cmd *cobra.Command) (err error) {
 		return err
 	}
 	m.mirrored = d
+	m.files = newSubtreeFiles(m.path)
 	isWholeTree := m.path == "/" && m.target.Chroot == ""
 	m.subtree = livetree.New(m.path, func(path string) bool { return isWholeTree && subtree.IsSystemPath(path) })
 	m.options = append(m.options, recipe.WithEventListener(m.subtree.OnEvent))

@@ -86,13 +86,18 @@ func (d *Dir) commit(g *generation) error {
 	}
 	// What takes time comes first, so that links dangle only briefly.
 	var obsolete, atTop []string
-	for name := range previous.tree.Entries {
+	for name := range previous.tree.without(g.tree) {
 		if !g.tree.has(name) {
 			obsolete = append(obsolete, name)
 		}
 	}
-	for name := range g.tree.Entries {
-		if isAtTop(name) && (!previous.tree.has(name) || previous.altered[name]) {
+	for name := range g.tree.without(previous.tree) {
+		if isAtTop(name) && !previous.tree.has(name) {
+			atTop = append(atTop, name)
+		}
+	}
+	for name := range previous.altered {
+		if isAtTop(name) && g.tree.has(name) {
 			atTop = append(atTop, name)
 		}
 	}

@@ -188,6 +188,26 @@ func TestDir_ALargeTreeKeepsTheModeThatAUserHasSet(t *testing.T) {
 	}
 }
 
+func TestTree_RelativesCompareLikeStrangers(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	trees := []*Tree{new(Tree)}
+	for range 60 {
+		changes := map[string]*Entry{}
+		for range []int{1, 3, maxLineage}[random.IntN(3)] {
+			changes[fmt.Sprint(random.IntN(maxLineage))] = []*Entry{nil, {}, {IsDir: true}, {Data: []byte("x")}}[random.IntN(4)]
+		}
+		latest := trees[len(trees)-1].With(changes)
+		trees = append(trees, latest)
+		earlier := trees[max(len(trees)-1-random.IntN(6), 0)]
+		for _, pair := range [][2]*Tree{{latest, earlier}, {earlier, latest}} {
+			stranger := &Tree{Entries: pair[0].Entries}
+			if got, want := slices.Sorted(pair[0].without(pair[1])), slices.Sorted(stranger.without(pair[1])); !slices.Equal(got, want) {
+				t.Fatalf("tree %d: %d differences, want %d", len(trees), len(got), len(want))
+			}
+		}
+	}
+}
+
 func FuzzDecodeRecord(f *testing.F) {
 	f.Add(encodeRecord(treeOf(map[string]string{"a/b": ""})))
 	f.Add([]byte("./\x00../x\x00"))

@@ -14,8 +14,18 @@ import (
 	"troupe/wire/ctxtime"
 )
 
-// State is the data of a subtree's znodes, by path. It is empty if the root does not exist. Nobody may modify it.
-type State map[string][]byte
+// State is a state of a subtree. It is valid until the consumer asks for the next one.
+type State struct {
+	// Changed has the paths of the znodes that may differ from the follower's previous state, which at first was empty.
+	Changed map[string]bool
+	znodes  map[string]znode
+}
+
+// Lookup returns the data of a znode, which stay valid, and which nobody may modify.
+func (s State) Lookup(path string) (data []byte, exists bool) {
+	z, exists := s.znodes[path]
+	return z.data, exists
+}
 
 // ErrUnsettled reports that no state could be read for unsettledAfter. It does not end the sequence of states.
 var ErrUnsettled = errors.New("the znodes change faster than one state of them can be read")
@@ -78,7 +88,7 @@ func (f *Follower) States(ctx context.Context, connect Connector) iter.Seq2[Stat
 			case errors.Is(err, errStopped):
 				return
 			case ctx.Err() != nil, conn == nil, !isWorthRetrying(err, conn):
-				yield(nil, err)
+				yield(State{}, err)
 				return
 			}
 			_ = ctxtime.Sleep(ctx, burstGap) // the next connect reports the end of ctx
@@ -126,9 +136,10 @@ func (f *Follower) follow(ctx context.Context, conn *client.Conn, c *consumer) e
 		case time.Now().Before(f.held.due) && !c.needsState:
 			deadline = f.held.due
 		default:
+			state := State{Changed: f.held.changed, znodes: f.znodes}
 			f.held = deployment{}
 			c.needsState = false
-			if !c.yield(f.state(), nil) {
+			if !c.yield(state, nil) {
 				return errStopped
 			}
 		}
@@ -159,7 +170,7 @@ func (f *Follower) catchUp(ctx context.Context, conn *client.Conn, c *consumer) 
 		if time.Now().Before(reportAt) {
 			continue
 		}
-		if !isReported && !c.yield(nil, fmt.Errorf("%w, such as %s", ErrUnsettled, overtaken[0])) {
+		if !isReported && !c.yield(State{}, fmt.Errorf("%w, such as %s", ErrUnsettled, overtaken[0])) {
 			return errStopped
 		}
 		isReported = true
@@ -168,12 +179,4 @@ func (f *Follower) catchUp(ctx context.Context, conn *client.Conn, c *consumer) 
 			return err
 		}
 	}
-}
-
-func (f *Follower) state() State {
-	state := make(State, len(f.znodes))
-	for path, z := range f.znodes {
-		state[path] = z.data
-	}
-	return state
 }

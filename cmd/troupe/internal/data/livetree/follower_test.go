@@ -93,15 +93,15 @@ func TestCatchUp_GivesOnlyStatesThatTheTreeHadUnderContinuousWrites(t *testing.T
 		require.NoError(t, f.readAll(ctx, conn))
 		for previous, distinct := 0, 0; distinct < 150 && !t.Failed(); {
 			require.NoError(t, f.catchUp(ctx, conn, &consumer{yield: func(State, error) bool { return true }}))
-			got := f.state()
+			got := f.znodes
 			var number int
-			_, err := fmt.Sscan(string(got["/t"]), &number)
+			_, err := fmt.Sscan(string(got["/t"].data), &number)
 			require.NoError(t, err)
 			h.mu.Lock()
 			want := h.states[number]
 			h.mu.Unlock()
-			if number < previous || !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
-				t.Errorf("seed %d: after state %d the cache has %q, want %q", seed, previous, got, want)
+			if number < previous || !maps.EqualFunc(got, want, func(a znode, b string) bool { return string(a.data) == b }) {
+				t.Errorf("seed %d: after state %d the cache has %v, want %q", seed, previous, got, want)
 			}
 			if number > previous {
 				distinct++
@@ -153,7 +153,7 @@ func TestStates_AdaptsToALimitOnMultiRead(t *testing.T) {
 	require.NoError(t, err)
 	for state, err := range f.States(wait.Context(t), func(ctx context.Context) (*client.Conn, error) { return conn, ctx.Err() }) {
 		require.NoError(t, err)
-		if got := slices.Sorted(maps.Keys(state)); !slices.Equal(got, []string{"/t", "/t/a", "/t/b"}) {
+		if got := slices.Sorted(maps.Keys(state.Changed)); !slices.Equal(got, []string{"/t", "/t/a", "/t/b"}) {
 			t.Errorf("got %q, want all three znodes", got)
 		}
 		break
