@@ -179,7 +179,7 @@ func TestMirrorDirectory_ReloadsOnceForADeploymentOfSeveralRequests(t *testing.T
 		want[name] = strings.Repeat(name, 5000)
 		require.NoError(t, os.WriteFile(filepath.Join(source, name), []byte(want[name]), 0o600))
 	}
-	troupe(t, server, "import", source, "/conf").expectExit(0, "")
+	troupe(t, server, "import", source, "--as", "/conf").expectExit(0, "")
 	awaitFiles(t, dir, want)
 	wait.Until(t, "the deployment is reloaded", func() bool { return strings.Count(mirror.output.String(), "reloaded") > 1 })
 	mirror.signal(syscall.SIGTERM)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"troupe/cmd/troupe/internal/data/dirtree"
 	"troupe/persistence/durable"
@@ -148,7 +149,7 @@ func (d *Dir) lockStore() (err error) {
 	if err != nil {
 		return failure("open", d.StorePath(lockName), err)
 	}
-	err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	err = flock(lock)
 	switch {
 	case durable.IsLockConflict(err):
 		return errors.Join(fmt.Errorf("%s %w", d.path, ErrLocked), lock.Close())
@@ -157,6 +158,16 @@ func (d *Dir) lockStore() (err error) {
 	}
 	d.lock = lock
 	return nil
+}
+
+// flock waits a moment for a lock. If a process was killed while it was starting a command, its child has the lock until the exec.
+func flock(f *os.File) error {
+	for deadline := time.Now().Add(time.Second); ; time.Sleep(10 * time.Millisecond) {
+		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if !durable.IsLockConflict(err) || time.Now().After(deadline) {
+			return err
+		}
+	}
 }
 
 // loadGenerations reads the records. All generations but the current one are due for removal.
