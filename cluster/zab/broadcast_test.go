@@ -104,11 +104,11 @@ func TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing(t *testing.T) {
 	}
 }
 
-// TestLeader_BatchesRequestsWhileOneIsInFlight: a lone request is proposed at once. Requests that come before it is
-// committed go together in the next batch, unless there are very many.
-func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
+// TestLeader_BatchesRequestsWhileTheLogIsBusy: a lone request is proposed at once. Later ones go together in the next batch,
+// once the leader's log or a quorum has the first.
+func TestLeader_BatchesRequestsWhileTheLogIsBusy(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).follow(2, p)
+	r := lead(t, 3, p).follow(2, p).follow(3, p)
 	proposed := func() int {
 		r.step(Flush{})
 		if m, ok := told[*peermsg.Propose](r.out, 2); ok {
@@ -123,34 +123,25 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	for range 3 {
 		r.step(submit(2))
 		if proposed() != 0 {
-			t.Fatal("a small batch did not wait for the batch in flight")
+			t.Fatal("a batch did not wait for the log")
 		}
 	}
-	z := wire.MakeZxid(2, 1)
-	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z})
+	r.step(Logged{wire.MakeZxid(2, 1)})
 	if n := proposed(); n != 6 {
-		t.Fatalf("%d records were proposed after the first commit, want 6", n)
+		t.Fatalf("%d records were proposed once the log was free, want 6", n)
 	}
-	r.step(submit(mediumBatchRecords))
-	if proposed() != mediumBatchRecords {
-		t.Fatal("mediumBatchRecords records waited for one batch in flight")
-	}
-	r.step(submit(largeBatchRecords - 1))
-	if proposed() != 0 {
-		t.Fatal("fewer than largeBatchRecords records did not wait for two batches in flight")
-	}
-	r.step(submit(1))
-	if proposed() != largeBatchRecords {
-		t.Fatal("largeBatchRecords records were not proposed at once")
+	r.step(submit(2)).acks(wire.MakeZxid(2, 7), 2, 3)
+	if n := proposed(); n != 2 {
+		t.Fatalf("%d records were proposed after a commit without the leader's log, want 2", n)
 	}
 	r.step(submit(1)).step(Shutdown{})
-	z = r.l.LastProposed()
+	z := r.l.LastProposed()
 	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z - 1})
 	r.step(Flush{})
 	if firstEffect[Append](r.out) == nil {
 		t.Fatal("the pending batch was not proposed before the leader shut down")
 	}
-	r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{})
+	r.acks(z, 2, 3).step(Flush{})
 	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role did not end: %v", r.out)
 	}

@@ -38,9 +38,8 @@
 // Unacknowledged bytes per learner are limited (backpressure), so a slow learner falls back to log reads instead of
 // pinning memory.
 //
-// A request that arrives at an idle leader is proposed at once. Requests that arrive while a batch is in flight form
-// the next batch, so that many clients share messages and fsyncs. If many synchronous clients write in lockstep, the
-// leader delays a batch by up to two milliseconds, as long as that improves batching (commitDelay).
+// Requests that arrive while the leader's log is busy form the next batch, so that many clients share messages and fsyncs.
+// group_commit.go has the rule that decides when a batch is sent.
 //
 // Commit applies only to records that are durable in the learner's log. The leader can therefore send it early, as soon
 // as that learner's own copy would complete the quorum. In an ensemble of three, a follower thus waits for the leader's

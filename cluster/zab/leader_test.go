@@ -130,7 +130,8 @@ func (r *leaderFixture) joins(m *peermsg.FollowerInfo, p Position) *leaderFixtur
 
 // confirm makes a server acknowledge every VerifyLeader that it is sent.
 func (r *leaderFixture) confirm(id wire.ServerID) *leaderFixture {
-	for r.l.readIndex.inProgress {
+	for len(r.l.readIndex.waiting) > 0 {
+		r.step(Flush{})
 		r.heard(id, &peermsg.VerifyLeaderAck{JoinAttemptID: peermsg.JoinAttemptID(id), Round: r.l.readIndex.round})
 	}
 	return r

@@ -8,6 +8,9 @@ import (
 )
 
 // readIndex holds the requests that wait until a quorum has verified this server's leadership, like ReadIndex in Raft.
+//
+// Rounds overlap, so a request waits for one round trip, however many others are in progress. An acknowledgement also counts
+// for all earlier rounds: it shows that its sender still followed this leader after they had started.
 type readIndex struct {
 	*tenure
 	synchronizer *synchronizer
@@ -15,11 +18,9 @@ type readIndex struct {
 	reconfig     *reconfigurer
 	rollover     *epochRollover
 
-	round      uint64 // number of the latest heartbeat round that verifies the leadership
-	inProgress bool   // the latest round still lacks a quorum of acknowledgements
+	round uint64 // number of the latest heartbeat round that verifies the leadership
 	// Invariant: a round answers only requests that arrived before it started.
-	inCurrentRound    []verifyRequest // answered by the current round
-	awaitingNextRound []verifyRequest // requests that arrived during the current round, and wait for the next
+	waiting []verifyRequest // in the order of their arrival
 }
 
 // verifyRequest is a request that waits for a VerifyLeader round. It is a client's sync, with the zxid that it must
@@ -28,6 +29,7 @@ type verifyRequest struct {
 	requestContext any
 	zxid           wire.Zxid
 	isSync         bool
+	round          uint64   // the first round that started after the request had arrived; 0 until then
 	sender         *learner // the learner that has sent the sync in its current join attempt, or nil
 }
 
@@ -50,8 +52,7 @@ func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 		n.hasQueuedSyncs = true
 		request.sender = n
 	}
-	r.awaitingNextRound = append(r.awaitingNextRound, request)
-	return r.startRound(out)
+	return r.verify(request, out)
 }
 
 // isQuorumWithLeader reports whether a learner's syncs need no round.
@@ -74,66 +75,71 @@ func (r *readIndex) answerQueuedSyncs(sender *learner, out []Effect) []Effect {
 	}
 	sender.hasQueuedSyncs = false
 	isFromSender := func(q verifyRequest) bool { return q.sender == sender }
-	for _, q := range slices.Concat(r.inCurrentRound, r.awaitingNextRound) {
+	for _, q := range r.waiting {
 		if isFromSender(q) {
 			out = append(out, SyncPoint{q.requestContext, q.zxid})
 		}
 	}
-	r.inCurrentRound = slices.DeleteFunc(r.inCurrentRound, isFromSender)
-	r.awaitingNextRound = slices.DeleteFunc(r.awaitingNextRound, isFromSender)
+	r.waiting = slices.DeleteFunc(r.waiting, isFromSender)
 	return out
 }
 
-func (r *readIndex) onConfirmLeadership(e ConfirmLeadership, out []Effect) []Effect {
-	r.awaitingNextRound = append(r.awaitingNextRound, verifyRequest{requestContext: e.Token})
+// verify queues a request. If others are waiting, its round starts at the next Flush, so that a burst of requests shares one.
+func (r *readIndex) verify(q verifyRequest, out []Effect) []Effect {
+	r.waiting = append(r.waiting, q)
+	if len(r.waiting) > 1 {
+		return out
+	}
 	return r.startRound(out)
 }
 
-// startRound starts a VerifyLeader round if requests are waiting and no round is in progress.
+// inProgress reports whether a request waits for a round that has started.
+func (r *readIndex) inProgress() bool { return len(r.waiting) > 0 && r.waiting[0].round != 0 }
+
+// startRound starts a VerifyLeader round for the requests that have none yet.
 func (r *readIndex) startRound(out []Effect) []Effect {
 	established := r.phase == broadcasting || r.phase == steppingDown
-	if r.inProgress || len(r.awaitingNextRound) == 0 || !established {
+	if len(r.waiting) == 0 || r.waiting[len(r.waiting)-1].round != 0 || !established {
 		return out
 	}
-	r.inProgress = true
-	r.inCurrentRound = r.awaitingNextRound
-	r.awaitingNextRound = nil
 	r.round++
-	for _, id := range r.joinOrder {
-		if n := r.learners[id]; n.isVoter && n.stage == stageServing {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: r.round}})
-		}
+	for i := len(r.waiting) - 1; i >= 0 && r.waiting[i].round == 0; i-- {
+		r.waiting[i].round = r.round
 	}
-	return r.finishRoundIfQuorum(out)
+	return r.continueRound(out)
 }
 
 func (r *readIndex) onVerifyLeaderAck(n *learner, m *peermsg.VerifyLeaderAck, out []Effect) []Effect {
 	n.confirmedRound = max(n.confirmedRound, m.Round)
-	return r.reconfig.proposeChange(r.finishRoundIfQuorum(out))
+	return r.reconfig.proposeChange(r.answerVerified(out))
 }
 
-// finishRoundIfQuorum completes the current round once a quorum has acknowledged it, and starts the next one.
-func (r *readIndex) finishRoundIfQuorum(out []Effect) []Effect {
-	if !r.inProgress || !r.hasQuorum(true, func(n *learner) bool { return n.stage == stageServing && n.confirmedRound == r.round }) {
-		return out
-	}
-	asked := r.inCurrentRound
-	r.inProgress = false
-	r.inCurrentRound = nil
-	for _, a := range asked {
-		if n, is := a.requestContext.(*learner); is {
+// answerVerified answers the requests whose round, or a later one, a quorum has acknowledged.
+func (r *readIndex) answerVerified(out []Effect) []Effect {
+	var verified uint64
+	for r.inProgress() {
+		q := r.waiting[0]
+		if q.round > verified && !r.hasQuorum(true, func(n *learner) bool { return n.stage == stageServing && n.confirmedRound >= q.round }) {
+			break
+		}
+		verified = q.round
+		r.waiting = dropFirst(r.waiting)
+		if n, is := q.requestContext.(*learner); is {
 			out = r.synchronizer.onLeadershipConfirmed(n, out)
 		} else {
-			out = append(out, SyncPoint{a.requestContext, a.zxid})
+			out = append(out, SyncPoint{q.requestContext, q.zxid})
 		}
 	}
-	return r.startRound(r.rollover.finishIfQuorum(r.pipeline.advanceCommit(out)))
+	if verified == 0 {
+		return out
+	}
+	return r.rollover.finishIfQuorum(r.pipeline.advanceCommit(out))
 }
 
-// continueRound continues a VerifyLeader round after the configuration has changed. It asks the voters that have not
-// answered, including new ones, and checks whether the round already has a quorum.
+// continueRound asks the voters that have not acknowledged the latest round, and answers the requests that already have a
+// quorum. A change of the configuration can affect both.
 func (r *readIndex) continueRound(out []Effect) []Effect {
-	if !r.inProgress {
+	if !r.inProgress() {
 		return out
 	}
 	for _, id := range r.joinOrder {
@@ -141,5 +147,5 @@ func (r *readIndex) continueRound(out []Effect) []Effect {
 			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: r.round}})
 		}
 	}
-	return r.finishRoundIfQuorum(out)
+	return r.answerVerified(out)
 }

@@ -94,14 +94,50 @@ func TestSync_CountsAWipedVoterOnlyAfterAQuorumWithoutIt(t *testing.T) {
 func TestSync_ConfirmsNothingForOtherServersOrLeases(t *testing.T) {
 	r := leaderOfFive(t).step(syncFrom(4, "observer")).step(Sync{Token: "leader"}).step(ConfirmLeadership{Token: "lease"})
 	r.step(syncFrom(2, "follower")).wantAnswered("follower")
-	r.answers(2).wantAnswered("observer")
-	r.answers(2).wantAnswered("leader", "lease")
+	r.step(Flush{}).answers(2).wantAnswered("observer", "leader", "lease")
 }
 
 func TestSync_KeepsTheOrderOfAPromotedObserver(t *testing.T) {
 	r := leaderOfFive(t).step(syncFrom(4, "first")).step(syncFrom(5, "other")).step(syncFrom(4, "second"))
 	r.l.configure(quorum.Config{Voters: []wire.ServerID{1, 2, 4}})
 	r.step(syncFrom(4, "third")).wantAnswered("first", "second", "third")
-	r.answers(2).wantAnswered()
-	r.answers(2).wantAnswered("other")
+	r.step(Flush{}).answers(2).wantAnswered("other")
+}
+
+// startsRound flushes the leader, and returns the round that it asks server 2 to acknowledge.
+func (r *leaderFixture) startsRound() uint64 {
+	r.t.Helper()
+	out := r.out
+	m, ok := told[*peermsg.VerifyLeader](append(out, r.step(Flush{}).out...), 2)
+	if !ok {
+		r.t.Fatal("no round has started")
+	}
+	return m.Round
+}
+
+func (r *leaderFixture) acknowledges(id wire.ServerID, round uint64) *leaderFixture {
+	return r.heard(id, &peermsg.VerifyLeaderAck{JoinAttemptID: peermsg.JoinAttemptID(id), Round: round})
+}
+
+func TestSync_WaitsForItsOwnRoundOnly(t *testing.T) {
+	r := leaderOfFive(t)
+	first := r.step(Sync{Token: "first"}).startsRound()
+	second := r.step(Sync{Token: "second"}).step(Sync{Token: "third"}).startsRound()
+	r.step(Sync{Token: "after both have started"})
+	r.acknowledges(2, first).wantAnswered("first")
+	r.acknowledges(3, first).wantAnswered()
+	r.acknowledges(2, second).wantAnswered("second", "third")
+	r.step(Flush{}).wantAnswered()
+	r.acknowledges(3, second).wantAnswered()
+}
+
+func TestSync_CountsAnAcknowledgementForEarlierRoundsButNotForLaterOnes(t *testing.T) {
+	r := leaderOfFive(t)
+	r.l.configure(quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}})
+	first := r.step(Sync{Token: "first"}).startsRound()
+	second := r.step(Sync{Token: "second"}).startsRound()
+	r.acknowledges(2, second).wantAnswered()
+	r.acknowledges(3, first).wantAnswered("first")
+	r.acknowledges(2, first).wantAnswered() // a copy may come late, on the link's second connection
+	r.acknowledges(4, second).wantAnswered("second")
 }

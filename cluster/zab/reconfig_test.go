@@ -166,11 +166,11 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 // new voters too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := leaderInReconfig(t)
-	r.l.readIndex.inProgress, r.l.readIndex.inCurrentRound, r.l.readIndex.awaitingNextRound = true,
-		[]verifyRequest{{requestContext: "first"}}, []verifyRequest{{requestContext: "second"}}
+	r.step(Sync{Token: "first"})
 	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
 	round := r.l.readIndex.round
-	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3
+	r.step(ConfirmLeadership{Token: "second"}).step(Flush{}) // this round begins among servers 1 to 3
+	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round})
 	out := r.heard(4, &peermsg.VerifyLeaderAck{JoinAttemptID: 4, Round: round}).out
 	z, asked := r.l.pipeline.proposed, map[wire.ServerID]bool{}
 	for _, f := range append(out, r.step(Logged{z}).acks(z, 2, 4).out...) {
@@ -180,11 +180,11 @@ func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 			}
 		}
 	}
-	if r.l.config.Next != nil || r.l.readIndex.round == round || !r.l.readIndex.inProgress || !asked[4] || !asked[5] {
-		t.Fatalf("asked %v in round %d (in progress: %v), want a new round that asks servers 4 and 5", asked, r.l.readIndex.round, r.l.readIndex.inProgress)
+	if r.l.config.Next != nil || r.l.readIndex.round == round || !r.l.readIndex.inProgress() || !asked[4] || !asked[5] {
+		t.Fatalf("asked %v in round %d (in progress: %v), want a new round that asks servers 4 and 5", asked, r.l.readIndex.round, r.l.readIndex.inProgress())
 	}
 	r.answers(5)
-	if r.l.readIndex.inProgress {
+	if r.l.readIndex.inProgress() {
 		t.Error("two of the three voters have confirmed the leader, and the sync still waits")
 	}
 }

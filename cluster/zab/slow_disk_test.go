@@ -178,7 +178,8 @@ func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 
 // Timed from the end of the first write, the second would seem to have cost the quorum nothing.
 func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
-	r := servingThree(t).step(PeerDisconnected{4}).step(submit(1)).step(Flush{}).step(submit(mediumBatchRecords)).step(Flush{})
+	r := servingThree(t).step(PeerDisconnected{4}).step(submit(1)).step(Flush{})
+	r.acks(r.l.LastProposed(), 2, 3).step(submit(1)).step(Flush{})
 	r.step(Flush{3 * time.Second}).acks(r.l.LastProposed(), 2, 3).step(Logged{wire.MakeZxid(2, 1)}).withoutMemory()
 	for now := 3 * time.Second; now < 12*time.Second; now += time.Second / 10 {
 		wantEffect[StepDown](t, r.step(Tick{now}).out, false)

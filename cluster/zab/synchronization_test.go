@@ -165,17 +165,6 @@ func TestLeader_IgnoresEventsAfterItsRoleHasEnded(t *testing.T) {
 	wantSent[peermsg.PeerMessage](t, r.heard(3, info(3, p)).out, 3, false)
 }
 
-func TestLeader_SyncDuringARoundWaitsForTheNextRound(t *testing.T) {
-	r := servingThree(t).step(Sync{Token: 1})
-	wantSent[*peermsg.VerifyLeader](t, r.out, 2, true)
-	r.step(Sync{Token: 2})
-	for _, want := range []int{1, 2} {
-		if got := firstEffect[SyncPoint](r.answers(2).out); got == nil || got.Token != want {
-			t.Fatalf("got %+v, want the answer to sync %d", got, want)
-		}
-	}
-}
-
 func TestLeader_ComparesOnlyDigestsAtTheSameZxid(t *testing.T) {
 	r := servingThree(t).step(OwnDigest{Zxid: 5, Value: 1})
 	wantSent[*peermsg.DigestRequest](t, r.out, 2, true)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -80,4 +81,12 @@ func (m PlantedBug) stepSync(n *node, e zab.Event) {
 		})
 	}
 	n.stepRole(sync)
+}
+
+// alterConfirmation plants SyncCountsEarlierRound: an acknowledgement counts for later rounds as well as for earlier ones.
+func (m PlantedBug) alterConfirmation(ack *peermsg.VerifyLeaderAck) *peermsg.VerifyLeaderAck {
+	if m != SyncCountsEarlierRound {
+		return ack
+	}
+	return &peermsg.VerifyLeaderAck{JoinAttemptID: ack.JoinAttemptID, Round: math.MaxUint64}
 }

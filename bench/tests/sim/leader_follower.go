@@ -160,7 +160,7 @@ func (n *node) perform(f zab.Effect) {
 		n.noteReportedConnections(f.AttachedSessions)
 		n.performSessionEffects(n.sessions.OnLearnerJoined(f, n.now(), nil))
 	case zab.FlushWithin:
-		n.flush(f.Delay * 11 / 10) // a margin, because the server's clock may be slow
+		n.flush(f.Delay*11/10 + n.w.params.timerLateness) // with a margin, because the server's clock may be slow
 	case zab.SyncPoint:
 		n.syncPoint(f)
 	case zab.ReadLog:
@@ -240,6 +240,8 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	case *peermsg.AckNewLeader:
 		n.w.checkAcked(n, from, q.JoinAttemptID, q.Zxid)
 		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
+	case *peermsg.VerifyLeaderAck:
+		n.stepRole(zab.Received{From: from, Message: n.w.o.PlantedBug.alterConfirmation(q), Now: n.now()})
 	default:
 		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	}

@@ -127,6 +127,7 @@ var scenarioFor = map[PlantedBug]Scenario{
 	WipedServerVotes:              OneDiskWiped,
 	SyncWithoutQuorumCheck:        DeposedLeader,
 	SyncCountsObserver:            DeposedMinority,
+	SyncCountsEarlierRound:        DeposedLeader,
 	SyncTakesTwoVotersForQuorum:   DeposedMinority,
 	ReportDeposedLeader:           DeposedLeader,
 	ForgetLocalSessions:           DeposedLeader,

@@ -169,8 +169,7 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone,
 			ClusterID:         n.ensembleName(), TenureID: n.w.rnd.Uint64(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,
-			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters,
-			FirstLockstepTrial: n.w.o.FirstLockstepTrial}, n.position())
+			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter}, n.position())
 		n.joinAttempt, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
 		n.closesProposed = make(map[wire.SessionID]bool)
 		n.w.history.onLeaderElected(n)

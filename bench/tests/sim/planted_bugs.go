@@ -119,6 +119,7 @@ const (
 	ForgetFailedSyncs
 	AddUpAllPauses
 	TrustWaitingConfirmation
+	SyncCountsEarlierRound
 	NumPlantedBugs // the number of mutations
 )
 
@@ -142,7 +143,8 @@ var bugDescriptions = [NumPlantedBugs]string{
 	RollOverBeforeFsync:        "in an epoch rollover, a leader counts its own acceptance of the next epoch before that is durable",
 	LearnerSkipsTruncation:     "a learner keeps records that the leader does not have",
 
-	// Bugs in counting the sender of a sync.
+	// Bugs in counting the confirmations of a sync.
+	SyncCountsEarlierRound:      "a leader answers a sync by the acknowledgements of a round that had started before it",
 	SyncCountsObserver:          "a leader counts an observer's sync as a voter's confirmation",
 	SyncTakesTwoVotersForQuorum: "a leader answers a voter's sync at once, although the two are no quorum",
 

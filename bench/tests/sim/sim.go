@@ -25,8 +25,6 @@ type Options struct {
 	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
 	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
 	FairWriteScheduling bool
-	// FirstLockstepTrial is that of zab.Options. Few leaders of a run get to the default.
-	FirstLockstepTrial int
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace          func(line string)
 	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
@@ -125,7 +123,7 @@ type params struct {
 	messageWeight                 int  // how many times its size a message takes of the bandwidth, so that tiny values can congest a link
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
-	commitDelayMinWriters         int           // number of concurrent writers from which the leader delays commits to batch them
+	timerLateness                 time.Duration // how late the timers for a leader's flush expire
 	networkLatency                time.Duration // typical network latency between servers
 	fsyncLatency                  time.Duration // typical fsync latency
 	thinkTime                     time.Duration // average time between a client's actions
@@ -267,23 +265,23 @@ func pick[T any](w *world, from []T) T { return from[w.rnd.IntN(len(from))] }
 func (w *world) build() {
 	ms := time.Millisecond
 	w.params = params{
-		peerTimeout:           time.Second,
-		syncTimeout:           3 * time.Second,
-		messageWeight:         256,
-		windowBytes:           pick(w, []int{200, 1000, 1 << 20}),
-		keepBytes:             pick(w, []int{0, 500, 3000, 1 << 20}),
-		commitDelayMinWriters: pick(w, []int{0, 1, 3}),
-		networkLatency:        pick(w, []time.Duration{ms / 5, ms, ms, 5 * ms, 25 * ms}),
-		fsyncLatency:          pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
-		thinkTime:             pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
-		trimsLogs:             w.oneIn(2),
-		bypassFails:           w.oneIn(3),
-		registers:             1 + w.rnd.IntN(4),
-		clients:               4 + w.rnd.IntN(5),
-		pipelined:             1 + w.rnd.IntN(4),
-		writers:               math.MaxInt,
-		faultsFrom:            1500 * ms,
-		faultsUntil:           14 * time.Second,
+		peerTimeout:    time.Second,
+		syncTimeout:    3 * time.Second,
+		messageWeight:  256,
+		windowBytes:    pick(w, []int{200, 1000, 1 << 20}),
+		keepBytes:      pick(w, []int{0, 500, 3000, 1 << 20}),
+		timerLateness:  pick(w, []time.Duration{0, ms / 4, ms}),
+		networkLatency: pick(w, []time.Duration{ms / 5, ms, ms, 5 * ms, 25 * ms}),
+		fsyncLatency:   pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
+		thinkTime:      pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
+		trimsLogs:      w.oneIn(2),
+		bypassFails:    w.oneIn(3),
+		registers:      1 + w.rnd.IntN(4),
+		clients:        4 + w.rnd.IntN(5),
+		pipelined:      1 + w.rnd.IntN(4),
+		writers:        math.MaxInt,
+		faultsFrom:     1500 * ms,
+		faultsUntil:    14 * time.Second,
 	}
 	if w.oneIn(2) {
 		w.params.crashOdds = 2 + w.rnd.IntN(8)
