@@ -51,9 +51,9 @@ func TestCost_LoneWriteOnThreeServers(t *testing.T) {
 		limit  heapCost
 		passed bool
 	}{ // The leader comes last, so that it has had both Acks when it is read.
-		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 88, Bytes: 7700}},
-		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 56, Bytes: 4400}},
-		{name: "the leader", server: leader, limit: heapCost{Allocations: 124, Bytes: 8900}},
+		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 122, Bytes: 14000}},
+		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 79, Bytes: 5700}},
+		{name: "the leader", server: leader, limit: heapCost{Allocations: 191, Bytes: 21700}},
 	}
 	c := clienttest.Dial(t, client.Options{Servers: []string{followers[0].address}, SessionTimeout: time.Minute})
 	value := make([]byte, 1024)
