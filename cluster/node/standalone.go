@@ -39,18 +39,8 @@ type StoredLog struct {
 }
 
 // IsCompleteStandaloneLog reports whether the log is the complete history of a standalone server. If such a log has no client write
-// (see IsClientWrite), the server moves its data aside and starts empty. Installing a package often starts the service
+// (see Record.IsClientWrite), the server moves its data aside and starts empty. Installing a package often starts the service
 // before it is configured, and the resulting data would otherwise keep the server out of its ensemble.
 func (l StoredLog) IsCompleteStandaloneLog() bool {
 	return l.ClusterID == "" && len(l.QuorumRules) == 0 && l.AcceptedEpoch == 0 && l.TrimmedZxid == 0 && l.LogIntact && !l.Imported
-}
-
-// IsClientWrite reports whether a log entry may have changed a znode. Sessions do not count, because health checks open
-// them.
-func IsClientWrite(op wire.OpCode) bool {
-	switch op {
-	case wire.OpCreateSession, wire.OpCloseSession, wire.OpNewEpoch, wire.OpError:
-		return false
-	}
-	return true
 }

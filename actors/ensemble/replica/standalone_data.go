@@ -59,7 +59,7 @@ func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
 	}
 	err := log.Scan(0, func(entry schema.Entry) error {
 		r, err := schema.UnpackRecord(entry.Data)
-		if err == nil && node.IsClientWrite(r.Op) {
+		if err == nil && r.IsClientWrite() {
 			return errWritten
 		}
 		return err

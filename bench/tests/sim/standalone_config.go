@@ -65,7 +65,7 @@ func (n *node) setAsideUnused() {
 		return
 	}
 	for _, e := range d.log.entries {
-		if lifecycle.IsClientWrite(e.record.Op) {
+		if e.record.IsClientWrite() {
 			return
 		}
 	}

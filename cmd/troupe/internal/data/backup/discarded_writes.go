@@ -34,19 +34,6 @@ func (d DiscardedWrites) String() string {
 	return text
 }
 
-// isClientWrite reports whether a record is a request to change znodes, whatever its result.
-func isClientWrite(r *schema.Record) bool {
-	switch r.Op {
-	case wire.OpCreateSession, wire.OpCloseSession, wire.OpDeleteContainer:
-		return false
-	case wire.OpMulti: // a backup's barrier may be an empty one
-		request, _ := wire.DecodeRequest(r.Op, r.Body) // a malformed request has changed nothing
-		multi, decoded := request.(*wire.Multi)
-		return decoded && len(multi.Ops) > 0
-	}
-	return r.Op.IsWrite()
-}
-
 // countDiscarded counts the writes that replacing the server's data by the state at a zxid discards. What the server's
 // WAL no longer has may be in the backup.
 func (r *restoreRun) countDiscarded(restored wire.Zxid) (d DiscardedWrites) {
@@ -55,7 +42,7 @@ func (r *restoreRun) countDiscarded(restored wire.Zxid) (d DiscardedWrites) {
 		return DiscardedWrites{Exact: !p.hasData}
 	}
 	count := func(record *schema.Record) {
-		if isClientWrite(record) {
+		if record.IsClientWrite() {
 			d.Count++
 		}
 	}

@@ -154,7 +154,7 @@ func (l timeline) lastWrite() (found *TxnID) {
 			return nil
 		}
 		err := log.forEachRecord(l.dir, 0, func(r *schema.Record) error {
-			if isClientWrite(r) {
+			if r.IsClientWrite() {
 				found = &TxnID{Zxid(r.Zxid), r.Time}
 			}
 			return nil

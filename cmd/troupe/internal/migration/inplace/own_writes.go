@@ -96,7 +96,7 @@ func mayHaveClientWrites(c *config.Config, imported, exported wire.Zxid) (found 
 	errFound := errors.New("found")
 	err = log.Scan(shared+1, func(e schema.Entry) error {
 		r, err := logreplay.DecodeRecord(e)
-		if err == nil && isClientWrite(r) {
+		if err == nil && r.IsClientWrite() {
 			return errFound
 		}
 		return err
@@ -105,9 +105,4 @@ func mayHaveClientWrites(c *config.Config, imported, exported wire.Zxid) (found 
 		return true, nil
 	}
 	return false, err
-}
-
-func isClientWrite(r *schema.Record) bool {
-	isOfSession := r.Op == wire.OpCreateSession || r.Op == wire.OpCloseSession || r.IsSessionClaim()
-	return r.Op.IsWrite() && !isOfSession && r.Op != wire.OpDeleteContainer
 }
