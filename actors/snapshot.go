@@ -30,7 +30,7 @@ func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
 	return s.current().snapshot.Load().Export()
 }
 
-// ReadSnapshot is like Snapshot, but writes no checkpoint: that would end the undo of all earlier deletions from the WAL.
+// ReadSnapshot is like Snapshot, but writes no checkpoint.
 func (s *Server) ReadSnapshot(within time.Duration) (snapshot.Reader, error) {
 	in := s.current()
 	answer, err := in.system.Root.RequestFuture(in.root, &tree.GetUnsavedChanges{}, within).Result()
@@ -49,15 +49,6 @@ func (s *Server) ReadSnapshot(within time.Duration) (snapshot.Reader, error) {
 		return base, nil
 	}
 	return snapshot.NewOverlay(base, checkpoint.Encode(schema.NewPacker(), changes)), nil
-}
-
-// LastCheckpoint returns the checkpoint that is on disk, without writing one. The caller must close it.
-func (s *Server) LastCheckpoint() (*snapshot.Export, error) {
-	stored := s.current().snapshot.Load()
-	if stored == nil {
-		return nil, ErrNotServing
-	}
-	return stored.Export()
 }
 
 // Save requests a checkpoint of everything that this server has applied, and does not wait for it.

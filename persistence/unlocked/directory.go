@@ -36,7 +36,7 @@ type content struct {
 	bytes    []byte
 	onDisk   bool
 	journal  *frozenJournal    // set for a journal on disk
-	detached *io.SectionReader // replaces the file on disk after DetachableView.Detach
+	detached *io.SectionReader // replaces the file on disk in a heldView
 }
 
 func (v *View) newDirectory(path string) *directory {

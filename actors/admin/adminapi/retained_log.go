@@ -8,8 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// The reply of retained_log is a series of frames: one FrameHeader, the records of the WAL, the checkpoint's znodes and sessions
-// if the WAL is trimmed, and one FrameEnd. A reply without that last frame was cut short.
+// The reply of retained_log is a series of frames: one FrameHeader, the records of the WAL, the oldest checkpoint's znodes and
+// sessions if the WAL is trimmed, and one FrameEnd. A reply without that last frame was cut short.
 
 // FrameKind says what a Frame has.
 type FrameKind byte
@@ -28,7 +28,8 @@ type RetainedLog struct {
 	Trimmed    wire.Zxid `json:"trimmed"`    // the WAL begins after this zxid; 0 if it is complete
 	Checkpoint wire.Zxid `json:"checkpoint"` // from Trimmed to Committed
 	Committed  wire.Zxid `json:"committed"`  // the last zxid that the server has applied
-	SnapCount  int       `json:"snap_count"`
+	// Unusable says why the server cannot read an older checkpoint that it has kept.
+	Unusable string `json:"unusable,omitempty"`
 }
 
 // Frame is one part of a reply of retained_log.

@@ -233,6 +233,9 @@ func (s *consoleService) editSubtree(q *commandRequest, e subtreeEdit, stream *s
 			return treeedit.ErrChanged
 		}
 		stream.phase = "changing"
+		if e.acl != nil && edit.CanCheckStat { // 'troupe log' recognizes a recursive deletion without markers
+			defer treeedit.MarkChange(ctx, conn, e.Path)()
+		}
 		return plan.Apply(ctx)
 	})
 	return last, err

@@ -7,8 +7,7 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/internal/admin/httpapi/overload"
-	"troupe/persistence/snapshot"
-	"troupe/persistence/wal"
+	"troupe/persistence/unlocked"
 	"troupe/wire/schema"
 )
 
@@ -16,42 +15,34 @@ import (
 // for an operator.
 const maxRetainedLogReaders = 2
 
-// retainedLog streams what 'troupe log' reads from a data directory: the whole WAL and, if that is trimmed, the last checkpoint.
-// It writes no checkpoint, which would end the undo of all earlier deletions.
+// retainedLog streams what 'troupe log' reads from a data directory: the whole WAL and, if that is trimmed, the oldest checkpoint
+// that it continues.
 func (s *commandService) retainedLog(q *commandRequest, o *orderedObject) {
-	tryAgain := func(why string) {
-		q.out.Header().Set("Retry-After", "1")
-		q.fail(o, http.StatusServiceUnavailable, why+": try again")
-	}
 	defer s.retainedLogReaders.Add(-1)
 	if s.retainedLogReaders.Add(1) > maxRetainedLogReaders {
-		tryAgain("other commands are reading this server's log")
+		q.out.Header().Set("Retry-After", "1")
+		q.fail(o, http.StatusServiceUnavailable, "other commands are reading this server's log: try again")
 		return
 	}
-	checkpoint, err := s.o.LastCheckpoint()
-	var log *wal.CommittedLog
-	if err == nil {
-		defer checkpoint.Close()
-		log, err = s.o.RecentLog(snapshotTimeout)
-	}
+	applied, err := s.o.RecentLog(snapshotTimeout) // first, so that the files have all of it
 	if err != nil {
 		q.fail(o, http.StatusServiceUnavailable, err.Error())
 		return
 	}
-	header := adminapi.RetainedLog{
-		Trimmed:    log.Source().TrimmedZxid(),
-		Checkpoint: checkpoint.Zxid(),
-		Committed:  log.LastZxid,
-		SnapCount:  s.o.Info.Config.SnapCount,
-	}
-	if header.Checkpoint < header.Trimmed || header.Checkpoint > header.Committed {
-		tryAgain("the server has just replaced its checkpoint")
+	log, err := unlocked.OpenRetainedLog(s.o.Info.Config.DataDir, s.o.Info.Config.DataLogDir)
+	if err != nil {
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
 		return
+	}
+	defer log.Close()
+	header := adminapi.RetainedLog{Trimmed: log.Trimmed, Checkpoint: log.Start.Zxid, Committed: max(applied.LastZxid, log.Committed)}
+	if log.Unusable != nil {
+		header.Unusable = log.Unusable.Error()
 	}
 	q.responseWritten = true
 	q.out.Header().Set("Content-Type", "application/octet-stream")
 	w := &frameWriter{out: q.out}
-	if err := w.writeAll(header, log, checkpoint); err != nil {
+	if err := w.writeAll(header, log); err != nil {
 		s.o.Log.Warn().Str("code", "retained_log_download_interrupted").Err(err).Str("to", callerIP(q.Request)).
 			Msg("a command's download of the transaction log was interrupted")
 		panic(http.ErrAbortHandler) // abort the connection, so that the client notices the truncated stream
@@ -75,8 +66,7 @@ func (w *frameWriter) write(kind adminapi.FrameKind, key, value []byte) error {
 	return err
 }
 
-// writeAll sends the WAL first: the server may trim it at any time, whereas the checkpoint stays readable.
-func (w *frameWriter) writeAll(header adminapi.RetainedLog, log *wal.CommittedLog, checkpoint *snapshot.Export) error {
+func (w *frameWriter) writeAll(header adminapi.RetainedLog, log *unlocked.RetainedLog) error {
 	text, err := json.Marshal(header)
 	if err == nil {
 		err = w.write(adminapi.FrameHeader, nil, text)
@@ -84,32 +74,24 @@ func (w *frameWriter) writeAll(header adminapi.RetainedLog, log *wal.CommittedLo
 	if err != nil {
 		return err
 	}
-	for last := header.Trimmed; ; {
-		entries, err := log.Read(last+1, walChunkBytes)
-		if err != nil {
-			return err
+	err = log.Scan(0, func(e schema.Entry) error {
+		if e.Zxid > header.Committed {
+			return nil
 		}
-		if len(entries) == 0 {
-			break
-		}
-		for _, e := range entries {
-			last = e.Zxid
-			if err := w.write(adminapi.FrameRecord, binary.BigEndian.AppendUint64(nil, uint64(e.Zxid)), withoutPassword(e).Data); err != nil {
-				return err
-			}
-		}
+		return w.write(adminapi.FrameRecord, binary.BigEndian.AppendUint64(nil, uint64(e.Zxid)), withoutPassword(e).Data)
+	})
+	if err == nil {
+		err = w.writeCheckpoint(log)
 	}
-	if header.Trimmed != 0 {
-		if err := w.writeCheckpoint(checkpoint); err != nil {
-			return err
-		}
+	if err != nil {
+		return err
 	}
 	return w.write(adminapi.FrameEnd, nil, nil)
 }
 
-func (w *frameWriter) writeCheckpoint(checkpoint *snapshot.Export) error {
+func (w *frameWriter) writeCheckpoint(log *unlocked.RetainedLog) error {
 	packer := schema.NewPacker()
-	return checkpoint.ForEachEntry(func(path string, value []byte) error {
+	return log.Load(func(path string, value []byte) error {
 		return w.write(adminapi.FrameZnode, []byte(path), value)
 	}, func(id int64, value []byte) error {
 		session, err := schema.UnpackSession(value)

@@ -53,6 +53,3 @@ func (b *Backlog) addValues(request wire.Request) {
 func (b *Backlog) Bytes() int64 {
 	return max(b.loggedBytes-b.overwrittenBytes, b.loggedBytes/(MaxLoggedBytes/MaxBytes))
 }
-
-// LoggedBytes returns the size of all requests.
-func (b *Backlog) LoggedBytes() int64 { return b.loggedBytes }

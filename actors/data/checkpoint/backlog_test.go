@@ -35,7 +35,7 @@ func TestBacklog_OnlyOverwrittenLargeValuesDeferACheckpoint(t *testing.T) {
 			e.EncodeRequest(request)
 			b.Add(&schema.Record{Op: request.Op(), Body: e.Bytes()})
 		}
-		if got := b.LoggedBytes() >> 20; got != c.wantMiB {
+		if got := b.loggedBytes >> 20; got != c.wantMiB {
 			t.Errorf("%s: a checkpoint is due after %d MiB, want %d", c.name, got, c.wantMiB)
 		}
 	}

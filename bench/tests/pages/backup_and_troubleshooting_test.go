@@ -56,7 +56,7 @@ func TestSubtrees_DocumentedUndoAndImportWork(t *testing.T) {
 troupe cli create -p /app/config kept
 troupe cli deleteall /app
 {
-`+commandsOf(t, "subtrees", "## Undo a deletion")+`
+`+commandsOf(t, "subtrees", "## Undo a change")+`
 } | tee printed
 tail -1 printed | sh | tail -1 | sh
 `+commandsOf(t, "subtrees", "## Export and import")+`

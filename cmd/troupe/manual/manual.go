@@ -63,7 +63,7 @@ var Pages = []Page{
 	{Operations, "upgrading", "upgrade and rollback"},
 	{Operations, "backups", "continuous and nightly backups, to a directory or S3"},
 	{Operations, "restore", "restore an ensemble from a backup: point in time, timelines, drills"},
-	{Operations, "subtrees", "undo a deletion; restore, export and import subtrees"},
+	{Operations, "subtrees", "undo a change; restore, export and import subtrees"},
 	{Operations, "monitoring", "health checks, the web console, metrics, alerts"},
 	{Operations, "kubernetes", "the Helm chart, plain manifests, Docker Compose"},
 

@@ -53,7 +53,7 @@ class SubtreeDialog {
     this.inheritance = element('p', { id: 'subtree-inheritance' }, say('inheritsNothing'));
     this.question = element('div', null,
       ...(this.deletes() ? [] : this.aclFields()),
-      element('p', { class: 'caution' }, say(`subtree no way back ${edit.do}`), button('exportFirst', () => this.exportFirst(), { id: 'subtree-export' }), this.exportState),
+      element('p', { class: 'caution' }, say(`subtree undo ${edit.do}`), button('exportFirst', () => this.exportFirst(), { id: 'subtree-export' }), this.exportState),
       element('label', { id: 'subtree-everything-label' }, this.everything, say(`subtree everything ${edit.do}`)),
       ...(this.deletes() ? this.deletionFields() : []));
     this.confirm = element('button', { id: 'subtree-confirm', class: 'danger' });

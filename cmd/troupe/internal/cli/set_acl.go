@@ -8,6 +8,7 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/treeedit"
 	"troupe/wire/treewalk"
 )
 
@@ -57,12 +58,18 @@ type subtreeACL struct {
 }
 
 func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) error {
-	if _, _, err := c.Get(c.ctx, path, false); err != nil {
+	_, stat, err := c.Get(c.ctx, path, false)
+	if err != nil {
 		return zkCliError(err, path)
 	}
 	conn, err := c.Wait(c.ctx)
 	if err != nil {
 		return zkCliError(err, path)
+	}
+	if stat.NumChildren > 0 {
+		if features, _ := conn.Features(c.ctx); features&wire.FeatureCheckNotExists != 0 { // only Troupe; the walk meets any error too
+			defer treeedit.MarkChange(c.ctx, conn, path)()
+		}
 	}
 	s := &subtreeACL{invocation: c, conn: conn, acl: acl, version: version}
 	s.mayList = wire.PermsOfAnybody(acl)&wire.PermRead != 0 ||

@@ -22,13 +22,17 @@ import (
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
 plan, and --apply carries it out. It creates missing znodes with their ACLs,
-keeps existing ones unless you give --overwrite, never deletes, and can be run
-again after an interruption. For a deleted znode, 'troupe log' prints the restore
-command to run. Without --from, the source is the server's own transaction log.
-A znode that a client has changed since the plan is left alone, and reported as a
-conflict. --save-plan saves a plan with its data, and --plan applies it later.
+keeps existing ones unless you give --overwrite, deletes only with --prune, and
+can be run again after an interruption. Without --from, the source is the
+server's own transaction log. A znode that a client has changed since the plan is
+left alone, and reported as a conflict. --save-plan saves a plan with its data,
+and --plan applies it later.
 
-Without --path: rebuild a server's data directory from a backup. Stop the server
+With --undo: revert one change in the same way; 'troupe log' prints the command.
+The plan has only the znodes that the change has touched, at or below --path. A
+znode that was written again since is a conflict, unless you give --overwrite.
+
+Otherwise: rebuild a server's data directory from a backup. Stop the server
 first; only --dry-run works while the server is running. When the server starts
 again, it has the znodes of the backup. Clients reconnect and get new sessions.
 
@@ -57,6 +61,7 @@ server keeps its id and the membership on its disk. Servers with empty disks
 bootstrap a new ensemble, and never contact the addresses in the backup.`
 
 const restoreExample = `  troupe restore zoo.cfg --from s3://backups/zk --path /app --time '2026-03-01 14:30'
+  troupe restore zoo.cfg --undo 0x10000002d --diff
 
   troupe restore zoo.cfg --from /backups/2026-03-01 --dry-run
   troupe stop zoo.cfg
@@ -83,11 +88,14 @@ func newRestore() *cobra.Command {
 			if cmd.Flags().Changed("plan") {
 				return partial.runSaved(cmd)
 			}
-			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path")
+			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path") || cmd.Flags().Changed("undo")
 			if from == "" && !ofSubtree {
 				return output.Usagef("--from is missing: give the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")
 			}
 			at, err := sharedflags.ParseMoment(zxid, when)
+			if cmd.Flags().Changed("undo") {
+				at, err = partial.parseUndo(cmd)
+			}
 			switch {
 			case err != nil:
 			case !ofSubtree:

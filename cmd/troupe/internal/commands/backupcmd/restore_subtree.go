@@ -2,6 +2,7 @@ package backupcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/cmd/troupe/internal/cmdutil/progress"
+	"troupe/cmd/troupe/internal/cmdutil/remote"
 	"troupe/cmd/troupe/internal/cmdutil/target"
 	"troupe/cmd/troupe/internal/commands/sharedflags"
 	"troupe/cmd/troupe/internal/data/backup"
@@ -23,29 +25,30 @@ import (
 
 // subtreeRestore holds the flags of 'troupe restore --path', which restores one subtree into a running ensemble.
 type subtreeRestore struct {
-	path       string
-	apply      bool
-	unverified bool
-	diverged   string // the value of --diverged-at
-	saveTo     string // the file of --save-plan
-	planFile   string // the file of --plan
-	plan       sharedflags.Plan
-	target     target.Target
+	path     string
+	apply    bool
+	undoText string // the value of --undo
+	diverged string // the value of --diverged-at
+	saveTo   string // the file of --save-plan
+	planFile string // the file of --plan
+	plan     sharedflags.Plan
+	target   target.Target
 
-	timeline int // the backup's timeline that is restored; 0 for a server's log
+	undo     backup.ChangeRange // zero without --undo
+	timeline int                // the backup's timeline that is restored; 0 for a server's log
 }
 
-// subtreeOnlyFlags are the flags of restore that need --path.
-var subtreeOnlyFlags = []string{"apply", "as", "overwrite", "unchanged-since", "diverged-at", "plan-id", "save-plan", "unverified", "verbose", "server",
+// subtreeOnlyFlags are the flags of restore that need --path or --undo.
+var subtreeOnlyFlags = []string{"apply", "as", "overwrite", "unchanged-since", "diverged-at", "plan-id", "save-plan", "verbose", "server",
 	"context", "prune", "diff"}
 
 func (r *subtreeRestore) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.path, "path", "", "restore only this subtree, into a running ensemble")
-	cmd.Flags().BoolVar(&r.apply, "apply", false, "with --path: carry out the plan instead of only printing it")
-	cmd.Flags().BoolVar(&r.unverified, "unverified", false, "with --path, from a server's log: also restore znodes from requests whose results are unknown")
+	cmd.Flags().BoolVar(&r.apply, "apply", false, "with --path or --undo: carry out the plan instead of only printing it")
+	cmd.Flags().StringVar(&r.undoText, "undo", "", "revert the change with this zxid, or one session's requests FIRST..LAST, as 'troupe log' prints it")
 	cmd.Flags().StringVar(&r.diverged, "diverged-at", "",
 		"with --path, from a server's earlier data: redo only the lost writes after this zxid, the last that the ensemble shares")
-	cmd.Flags().StringVar(&r.saveTo, "save-plan", "", "with --path: write the plan and its data to this file, for --plan")
+	cmd.Flags().StringVar(&r.saveTo, "save-plan", "", "with --path or --undo: write the plan and its data to this file, for --plan")
 	cmd.Flags().StringVar(&r.planFile, "plan", "", "print the plan that --save-plan has written to this file or, with --apply, carry it out")
 	r.plan.Action = wire.ActionRestore
 	r.plan.Bind(cmd)
@@ -57,7 +60,7 @@ type subtreeSource func(*subtree.Conn, backup.SubtreeSelection) (*history.Recove
 
 // run restores the subtree from a backup.
 func (r *subtreeRestore) run(cmd *cobra.Command, store *backup.Store, at backup.RecoveryTarget) error {
-	if err := output.RefuseFlags(cmd, "applies only to a restore from a server's log", "unverified", "diverged-at"); err != nil {
+	if err := output.RefuseFlags(cmd, "applies only to a restore from a server's log", "diverged-at"); err != nil {
 		return err
 	}
 	if err := r.target.Open(cmd); err != nil {
@@ -98,15 +101,16 @@ func (r *subtreeRestore) connect(cmd *cobra.Command) (*subtree.Conn, error) {
 		return nil, output.Usagef("a restore does not apply the chroot %s: give a zoo.cfg, or --server without the chroot suffix, "+
 			"and the full znode path with --path or --as", r.target.Chroot)
 	}
+	if err := r.checkEnabled(cmd.Context()); err != nil {
+		return nil, err
+	}
 	conn, err := subtree.Connect(cmd.Context(), &r.target)
 	if err != nil {
 		return nil, err
 	}
 	supported, err := conn.SupportsSettingVersions(cmd.Context())
-	switch cfg := r.target.Config; {
+	switch {
 	case err != nil:
-	case cfg != nil && !cfg.Admin.Restore && r.apply:
-		err = output.Errorf(output.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
 	case !supported:
 		err = output.Errorf(output.PreconditionFailed,
 			"nothing was restored: the server cannot set versions. During a migration from Apache ZooKeeper, finish 'troupe takeover' first")
@@ -115,6 +119,23 @@ func (r *subtreeRestore) connect(cmd *cobra.Command) (*subtree.Conn, error) {
 	}
 	conn.Close()
 	return nil, err
+}
+
+// checkEnabled refuses to write if the zoo.cfg disables restores. That of $TROUPE_CONFIG counts even if an address selects the servers.
+func (r *subtreeRestore) checkEnabled(ctx context.Context) (err error) {
+	if !r.apply {
+		return nil
+	}
+	cfg := r.target.Config
+	if path := os.Getenv(remote.ConfigVariable); path != "" && r.target.File.IsDefault && r.target.Connection.Context() == nil {
+		if cfg, _, err = target.LoadAsAnyUser(ctx, path); err != nil {
+			return err
+		}
+	}
+	if cfg != nil && !cfg.Admin.Restore {
+		return output.Errorf(output.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
+	}
+	return nil
 }
 
 func (r *subtreeRestore) parseFlags(cmd *cobra.Command) (err error) {
@@ -157,19 +178,18 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 		r.plan.LoadRecord(r.clusterID(cmd))
 	}
 	origin := subtree.Origin{Path: subtree.QuotePath(r.path), RestorePath: subtree.QuotePath(cmp.Or(r.plan.As, r.path)), Zxid: at.Zxid}
-	x, err := extract(conn, backup.SubtreeSelection{Target: at, Path: r.path, RestorePath: cmp.Or(r.plan.As, r.path), ChangedSince: r.plan.SinceZxid})
-	if err == nil {
-		r.plan.History = x.History
+	if r.isUndo() {
+		origin.Undo = r.undo.String()
 	}
-	if recorded := r.plan.Approved; recorded != nil {
-		sourceHasLess := err != nil || x.Checkpoint > recorded.Origin.Checkpoint
-		if sourceHasLess && hasDataFor(recorded, origin) {
-			return r.restoreSaved(cmd, conn, recorded)
-		}
+	x, err := extract(conn, backup.SubtreeSelection{Target: at, Path: r.path, RestorePath: cmp.Or(r.plan.As, r.path), ChangedSince: r.plan.SinceZxid,
+		Undo: r.undo, UndoesLaterChanges: r.plan.Overwrite})
+	if recorded := r.plan.Approved; err != nil && recorded != nil && hasDataFor(recorded, origin) {
+		return r.restoreSaved(cmd, conn, recorded)
 	}
 	if err != nil {
 		return err
 	}
+	r.plan.History = x.History
 	if x.TimeUncertainty > 0 {
 		fmt.Fprintln(errs, "warning:", describeUncertainty(x.TimeUncertainty))
 	}
@@ -185,9 +205,8 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 		return err
 	}
 	origin.Zxid, origin.Time = x.Zxid, x.Time.UTC()
-	origin.Timeline, origin.Checkpoint = r.timeline, x.Checkpoint
+	origin.Timeline = r.timeline
 	r.printPlan(cmd, plan, origin)
-	origin.Unrestored = r.printUnproven(x, cmd.OutOrStdout())
 	nothingToKeep := isSettled(plan) && r.saveTo == ""
 	if r.apply || nothingToKeep {
 		return r.finish(cmd, plan, origin)
@@ -197,19 +216,20 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, e
 		return nil
 	}
 	origin.ClusterID = r.plan.ClusterID
-	origin.Unrestored += plan.UnverifiedCount
+	origin.Unrestored = plan.UnverifiedCount
 	return r.keepPlan(cmd, plan.Save(origin), x.Nodes)
 }
 
 // hasDataFor reports whether a plan has the data of the restore that the command line asks for.
 func hasDataFor(plan *subtree.SavedPlan, asked subtree.Origin) bool {
 	has := plan.Origin
-	return len(plan.Nodes) > 0 && has.Path == asked.Path && has.RestorePath == asked.RestorePath && has.Zxid == asked.Zxid
+	isSamePoint := has.Undo == asked.Undo && (asked.Undo != "" || has.Zxid == asked.Zxid)
+	return len(plan.Nodes) > 0 && has.Path == asked.Path && has.RestorePath == asked.RestorePath && isSamePoint
 }
 
 // keepPlan saves or records a printed plan, and prints the command that applies it.
 func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, nodes []subtree.Node) error {
-	isFromLog := r.timeline == 0 // the server's next checkpoint can take these data away
+	isFromLog := r.timeline == 0 // the server may trim its log before the plan is applied
 	if isFromLog || r.saveTo != "" {
 		plan.Nodes = nodes
 	}
@@ -219,7 +239,7 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, n
 			return fmt.Errorf("cannot save the plan: %w", err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "The plan is saved in %s, with the data and ACLs of the znodes.\n", r.saveTo)
-		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "prune", "unverified", "diverged-at")...)
+		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "prune", "undo", "diverged-at")...)
 		r.printApplyCommand(cmd, flags+" --plan "+shellword.Quote(r.saveTo))
 		return nil
 	}
@@ -227,7 +247,10 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, n
 	if !isFromLog {
 		flags += fmt.Sprintf(" --timeline %d", r.timeline)
 	}
-	r.printApplyCommand(cmd, fmt.Sprintf("%s --zxid %v %s", flags, plan.Origin.Zxid, r.plan.Record(plan, cmd.ErrOrStderr())))
+	if !r.isUndo() {
+		flags += fmt.Sprintf(" --zxid %v", plan.Origin.Zxid)
+	}
+	r.printApplyCommand(cmd, flags+" "+r.plan.Record(plan, cmd.ErrOrStderr()))
 	return nil
 }
 
@@ -243,7 +266,11 @@ func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origi
 	if origin.Time.IsZero() { // imported data have no log
 		at = "time unknown"
 	}
-	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n", subtree.QuotePath(origin.Path), origin.Zxid, at, subtree.QuotePath(origin.RestorePath))
+	if origin.Undo != "" {
+		fmt.Fprintf(out, "Undo the change %s (%s) of %s:\n", origin.Undo, at, subtree.QuotePath(origin.Path))
+	} else {
+		fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n", subtree.QuotePath(origin.Path), origin.Zxid, at, subtree.QuotePath(origin.RestorePath))
+	}
 	plan.Print(out)
 	if origin.Timeline > 0 {
 		fmt.Fprintf(out, "Timeline: %d\n", origin.Timeline)
@@ -251,6 +278,9 @@ func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origi
 	warnOfClickHouse(plan, cmd.ErrOrStderr())
 	if plan.Count(subtree.DiffersButKept) > 0 {
 		fmt.Fprintln(out, "A plan with --overwrite also resets the znodes that differ.")
+	}
+	if origin.Undo != "" && plan.Count(subtree.Conflict) > 0 && !r.plan.Overwrite {
+		fmt.Fprintln(out, "A plan with --overwrite also reverts the znodes that later requests have written.")
 	}
 }
 

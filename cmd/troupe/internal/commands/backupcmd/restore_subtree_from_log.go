@@ -1,8 +1,6 @@
 package backupcmd
 
 import (
-	"fmt"
-	"io"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -30,8 +28,8 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 	if err := r.target.Open(cmd); err != nil {
 		return err
 	}
-	if at.Zxid == 0 && at.Time.IsZero() {
-		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
+	if at.Zxid == 0 && at.Time.IsZero() && !r.isUndo() {
+		return output.Usagef("a restore from a server's log needs --zxid or --time, or else --undo: 'troupe log PATH' prints the zxids. For a backup, add --from")
 	}
 	divergedAt, err := r.parseDivergedAt(cmd, dataDir)
 	if err != nil {
@@ -39,7 +37,7 @@ func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backu
 	}
 	r.plan.UnchangedSince = divergedAt // every write that the ensemble has after the fork is a later one
 	return r.restore(cmd, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
-		q := history.UndoQuery{SubtreeSelection: selection, DivergedAt: divergedAt, IncludeUnverified: r.unverified}
+		q := history.UndoQuery{SubtreeSelection: selection, DivergedAt: divergedAt}
 		if dataDir == "" && r.target.Config == nil {
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractFromServers(cmd.Context(), r.target.EachAdmin(cmd.Context()), q)
@@ -68,35 +66,5 @@ func (r *subtreeRestore) parseDivergedAt(cmd *cobra.Command, dataDir string) (wi
 	if err != nil {
 		return 0, output.Usagef("--diverged-at: %w", err)
 	}
-	return zxid, output.RefuseFlags(cmd, "cannot be combined with --diverged-at", "as", "prune", "unchanged-since", "plan-id", "unverified")
-}
-
-// printUnproven lists what a server's log no longer has. It returns how many of those znodes the plan leaves out.
-func (r *subtreeRestore) printUnproven(x *history.RecoveredSubtree, out io.Writer) int {
-	const maxListed = 20
-	if len(x.Unproven) == 0 {
-		return 0
-	}
-	fmt.Fprintf(out, "The server's checkpoint (zxid %v) is later than the restore point, so its log does not prove the state of these znodes:\n", x.Checkpoint)
-	lost, rebuilt := 0, 0
-	for i, z := range x.Unproven {
-		label := "lost"
-		if z.Rebuilt {
-			label = "unverified"
-			rebuilt++
-		} else {
-			lost++
-		}
-		if i < maxListed || r.plan.Verbose {
-			fmt.Fprintf(out, "  %-10s %s: %s\n", label, subtree.QuotePath(z.Path), z.Reason)
-		}
-	}
-	if len(x.Unproven) > maxListed && !r.plan.Verbose {
-		fmt.Fprintf(out, "  ... and %d more (--verbose lists all)\n", len(x.Unproven)-maxListed)
-	}
-	if rebuilt > 0 && !r.unverified {
-		fmt.Fprintf(out, "--unverified restores %d of them as if their requests had succeeded. Add --as to inspect the result first.\n", rebuilt)
-		lost += rebuilt
-	}
-	return lost
+	return zxid, output.RefuseFlags(cmd, "cannot be combined with --diverged-at", "as", "prune", "unchanged-since", "plan-id")
 }

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/internal/cmdutil/target"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
-	"troupe/wire"
 )
 
 func TestRestoreSubtree_UndoesADeletionFromTheServersLog(t *testing.T) {
@@ -47,19 +45,10 @@ func TestRestoreSubtree_UndoesADeletionFromTheServersLog(t *testing.T) {
 	cmdtest.Expect(t, 0, "Applied: 4 created", append(undo, "--as", "/exact", "--apply")...)
 	cmdtest.Expect(t, 1, "begins after the restore point", "restore", cfg, "--path", "/app", "--zxid", "0x2")
 
-	writeCheckpoint(t, s)
+	writeCheckpoint(t, s) // the server keeps the one at which its log begins
 	cli("delete", "/app/kept")
-	status, out, errs := cmdtest.Run(t, append(undo, "--apply")...)
-	for _, want := range []string{"lost       /app/old", "unverified /app/new", "Applied: 1 created"} {
-		if status != 1 || !strings.Contains(out, want) {
-			t.Errorf("status %d, output %s%s; want status 1 and %q", status, out, errs, want)
-		}
-	}
-	if _, err := c.Exists(ctx, "/app/new", false); !errors.Is(err, wire.NoNode) {
-		t.Errorf("the unverified znode: got %v, want NoNode", err)
-	}
-	cmdtest.Expect(t, 1, "1 znodes were not restored", append(undo, "--apply", "--unverified")...)
-	for path, want := range map[string]string{"/app/new": "second", "/app/kept": "in the checkpoint"} {
+	cmdtest.Expect(t, 0, "Applied: 3 created", append(undo, "--apply")...)
+	for path, want := range map[string]string{"/app/old": "older than the log", "/app/new": "second", "/app/kept": "in the checkpoint"} {
 		if data, _, err := c.Get(ctx, path, false); err != nil || string(data) != want {
 			t.Errorf("%s = %q, %v, want %q", path, data, err, want)
 		}
@@ -116,9 +105,8 @@ func TestRestoreSubtree_BackupsAndReadsDoNotEndTheUndo(t *testing.T) {
 	before := exported(t, cfg, "--path", "/app")
 	cli("deleteall", "/app")
 
-	cmdtest.Expect(t, 0, "only until the server's next checkpoint", "log", "/app", cfg)
 	undo := printedCommand(t, "log", "/app", cfg)
-	cmdtest.Expect(t, 0, "3 to create", "restore", cfg, "--from", old, "--path", "/app", "--zxid", undo[len(undo)-1])
+	cmdtest.Expect(t, 0, "3 to create", "restore", cfg, "--from", old, "--path", "/app", "--undo", undo[len(undo)-1])
 	cmdtest.Expect(t, 0, "has all data", "backup", cfg, "--to", first)
 	cmdtest.Expect(t, 0, "transactions were added", "backup", cfg, "--to", old)
 	adminGet(t, s, "snapshot")

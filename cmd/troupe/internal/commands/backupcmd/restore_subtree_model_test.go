@@ -120,7 +120,7 @@ func TestModel_ApplyUndoesNoClientWrite(t *testing.T) {
 		source := [][]string{{"--from", dir}, {}, {"--save-plan", filepath.Join(t.TempDir(), "plan")}}[seed%3]
 		apply := printedCommand(t, append([]string{"restore", cfg, "--path", root, "--zxid", point.String(), fmt.Sprint("--overwrite=", overwrite)}, source...)...)
 		if seed%3 != 0 && random.IntN(2) == 0 {
-			writeCheckpoint(t, s) // the log can no longer restore the subtree
+			writeCheckpoint(t, s)
 		}
 
 		var edits []leafEdit

@@ -36,7 +36,7 @@ func TestRestoreSubtree_UndoesFromADownloadedCheckpointAndLog(t *testing.T) {
 
 	_, local, _ := cmdtest.Run(t, "log", "/app", "--below", "--values", cfg)
 	_, downloaded, errs := cmdtest.Run(t, "log", "/app", "--below", "--values", "--server", s.Addr)
-	if rows, _, found := strings.Cut(local, "This log can undo"); !found || !strings.HasPrefix(downloaded, rows) {
+	if rows, _, found := strings.Cut(local, "To undo"); !found || !strings.HasPrefix(downloaded, rows) {
 		t.Errorf("with --server:\n%s%s\nwant what the files have:\n%s", downloaded, errs, local)
 	}
 	cmdtest.Expect(t, 0, "Applied: 4 created", printedCommand(t, printedCommand(t, "log", "/app", "--server", s.Addr)...)...)

@@ -16,7 +16,7 @@ import (
 // runSaved prints, and with --apply carries out, the plan in the file of --plan.
 func (r *subtreeRestore) runSaved(cmd *cobra.Command) error {
 	err := output.RefuseFlags(cmd, "cannot be combined with --plan, whose file says what to restore", "from", "path", "as", "zxid", "time", "timeline",
-		"overwrite", "prune", "unverified", "unchanged-since", "diverged-at", "plan-id", "save-plan", "replace")
+		"overwrite", "prune", "undo", "unchanged-since", "diverged-at", "plan-id", "save-plan", "replace")
 	if err != nil {
 		return err
 	}

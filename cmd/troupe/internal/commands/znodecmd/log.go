@@ -23,20 +23,17 @@ import (
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
 what result. The command reads the transaction log in the data directory of a
 running or stopped server, or in a backup. With --context, --server or --admin, it
-downloads the log and the last checkpoint from a running server's admin API,
-preferably the leader's. It changes nothing.
+downloads the log from a running server's admin API, preferably the leader's. It
+changes nothing. --values shows the data and ACL before and after each change.
 
-A server keeps the latest 128 MB of its transaction log. After a snapshot
+The output ends with the command that undoes the last change that it lists. For
+an earlier change, add --to-zxid or --until. All requests of an import, a restore
+or a recursive deletion are one change.
+
+A server keeps the latest 128 MiB of its transaction log. After a snapshot
 transfer, the log starts at that point: read another server's log for earlier
-requests. Requests from before the last checkpoint may have the result
-"unknown", because the log records requests and not their outcomes.
-
---values shows the data and ACL before and after each change. Before the last
-checkpoint, it may show only the value that was requested. If the path was
-deleted, the output ends with the command that restores it: from the server's own
-log if that has the whole subtree, and otherwise from a backup. The server's log
-can undo a deletion until the next checkpoint, which a busy server writes within
-seconds or minutes. The output estimates how much time is left.
+requests. A request that is older than the server's oldest checkpoint is listed
+without a result, and only a backup can undo it.
 
 A restore moves the previous data to a directory troupe.before-... in the dataDir.
 To see requests from before the restore, pass that directory with --data. If the
@@ -82,13 +79,15 @@ func newLog() *cobra.Command {
 					return err
 				}
 				dirs = []string{cfg.DataDir, cfg.DataLogDir}
-				query.SnapCount = cfg.SnapCount
 			}
 			h, err := readHistory(cmd, &t, &flags, dirs, query)
 			if err != nil {
 				return err
 			}
 			t.NotePath("the history", h.Path)
+			if h.UnusableCheckpoint != nil {
+				output.Warnf(cmd.ErrOrStderr(), "the server's oldest checkpoint cannot be read, so older requests have no results: %v", h.UnusableCheckpoint)
+			}
 			if h.UndoHint != nil {
 				h.UndoHint.Command = undoCommand(cmd, &t, dirs, h)
 			}
@@ -157,10 +156,9 @@ func parseZxidRange(q *history.Query, from, to string) (err error) {
 	return nil
 }
 
-// undoCommand returns the command that plans the undo of a history's deletion. There are no dirs if a running server has sent the log.
+// undoCommand returns the command that plans the undo of a history's last change. There are no dirs if a running server has sent the log.
 func undoCommand(cmd *cobra.Command, t *target.Target, dirs []string, h *history.History) string {
-	zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
-	isInLog, hasDataFlag := zxid >= h.ReplayableFrom, cmd.Flags().Changed("data")
+	isInLog, hasDataFlag := !h.UndoHint.NeedsBackup, cmd.Flags().Changed("data")
 	server, from := "", " --from BACKUP"
 	if len(dirs) == 0 {
 		var err error
@@ -179,8 +177,8 @@ func undoCommand(cmd *cobra.Command, t *target.Target, dirs []string, h *history
 			server = undoServer(cmd.Context(), t, dirs[0], hasDataFlag)
 		}
 	}
-	repeated := output.RepeatFlags(cmd, "config", "server", "admin", "data", "since", "until", "below", "values", "json")
-	return fmt.Sprintf("troupe restore%s%s%s --path %s --zxid %s", server, from, repeated, shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
+	repeated := output.RepeatFlags(cmd, "config", "server", "admin", "data", "since", "until", "from-zxid", "to-zxid", "below", "values", "json")
+	return fmt.Sprintf("troupe restore%s%s%s --path %s --undo %s", server, from, repeated, shellword.Quote(h.UndoHint.Path), h.UndoHint.Change)
 }
 
 // undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must

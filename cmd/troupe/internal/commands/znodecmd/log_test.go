@@ -61,7 +61,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	got, _ = cmdtest.Changes(t, "/a/e", cmdtest.ConfigOf(s))
 	same(t, got, "create ok", "closeSession ok")
 	if status, out, _ := cmdtest.Run(t, "log", "/a", cmdtest.ConfigOf(s), "--below"); status != 0 || strings.Contains(out, "\x1b") ||
-		strings.Count(out, "\n") != 11 || !strings.HasSuffix(out, "--path /a/b --zxid 0x6\n") ||
+		strings.Count(out, "\n") != 10 || !strings.HasSuffix(out, "--path /a/b --undo 0x7\n") ||
 		!strings.Contains(out, `"/a/\"한 글"`) || !strings.Contains(out, `digest:bob "digest:\x1b[31m\n"`) {
 		t.Errorf("got status %d and this output, want quoted paths and identities:\n%s", status, out)
 	}
@@ -128,9 +128,8 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 	})
 }
 
-// Requests from before the last checkpoint cannot be replayed, so 'troupe log' shows their results only if the
-// checkpoint's znodes reveal them.
-func TestLog_InfersResultsOfRequestsOlderThanCheckpoint(t *testing.T) {
+// The log is trimmed as by release 0.14.0, which has kept no older checkpoint.
+func TestLog_GivesNoResultsForRequestsOlderThanTheCheckpoint(t *testing.T) {
 	t.Parallel()
 	s := cmdtest.Foreground(t, "snapCount=50", "admin.enableServer=false")
 	c := cmdtest.Dial(t, client.Options{Servers: []string{s.Addr}})
@@ -173,12 +172,13 @@ func TestLog_InfersResultsOfRequestsOlderThanCheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, h := cmdtest.Changes(t, "/kept", cmdtest.ConfigOf(s))
-	same(t, got, "create ok", "delete failed")
+	same(t, got, "create ", "delete ")
 	if h.ReachesFirstTxn || h.FirstZxid != "0x3" {
 		t.Errorf("history = %+v, want a partial one from 0x3", h)
 	}
 	got, _ = cmdtest.Changes(t, "/gone", "--data", data)
-	same(t, got, "create unknown", "delete unknown")
+	same(t, got, "create ", "delete ")
+	cmdtest.Expect(t, 0, "--from BACKUP --path /gone --undo", "log", "/gone", cmdtest.ConfigOf(s))
 	got, _ = cmdtest.Changes(t, "/first", "--data", data)
 	same(t, got)
 }

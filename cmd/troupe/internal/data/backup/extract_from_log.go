@@ -1,31 +1,35 @@
 package backup
 
-import (
-	"troupe/actors/data/tree/znode"
-	"troupe/wire/schema"
-)
+import "troupe/wire/schema"
 
 // LogExtraction reads a subtree from a tree and the log records that follow it.
-type LogExtraction struct{ extraction subtreeExtraction }
+type LogExtraction struct{ extraction *subtreeExtraction }
 
-// NewLogExtraction starts an extraction at the given tree, which it changes. It copies the subtree at the last record
-// up to q.Target.Zxid, or at once if the tree is already later.
-func NewLogExtraction(q SubtreeSelection, tree *znode.Tree) *LogExtraction {
-	return &LogExtraction{subtreeExtraction{SubtreeSelection: q, tree: tree,
-		pastTarget: func(r *schema.Record) bool { return r.Zxid > q.Target.Zxid }}}
+// NewLogExtraction starts an extraction at the given tree, which it changes, and which must not be later than q.Target.Zxid.
+func NewLogExtraction(q SubtreeSelection, tree ReplayTree) *LogExtraction {
+	x := newSubtreeExtraction(q)
+	x.tree = tree
+	x.pastTarget = func(r *schema.Record) bool { return r.Zxid > q.Target.Zxid }
+	return &LogExtraction{x}
 }
 
 // Step applies the next record, unless the tree already has it.
 func (e *LogExtraction) Step(r *schema.Record) error { return e.extraction.step(r) }
 
-// Subtree returns the result, which the caller may amend before it calls AddGap.
-func (e *LogExtraction) Subtree() *ExtractedSubtree {
-	if e.extraction.index == nil {
-		e.extraction.capture()
+// Subtree returns the result. gap, unless empty, says why the effects of the latest transactions are unknown.
+func (e *LogExtraction) Subtree(gap string) (*ExtractedSubtree, error) {
+	x := e.extraction
+	if x.index == nil {
+		x.capture()
 	}
-	e.extraction.endHistory()
-	return &e.extraction.ExtractedSubtree
+	if x.change != nil {
+		if err := x.change.finish(); err != nil {
+			return nil, err
+		}
+	}
+	x.endHistory()
+	if gap != "" {
+		x.recordGap(nil, gap)
+	}
+	return &x.ExtractedSubtree, nil
 }
-
-// AddGap records that the effects of some transactions after the recovery target are unknown.
-func (e *LogExtraction) AddGap(why string) { e.extraction.recordGap(nil, why) }

@@ -28,6 +28,17 @@ type SubtreeSelection struct {
 	// ChangedSince, if not 0, is a zxid of the running ensemble. ExtractedSubtree.History then has the changes since, but only
 	// from a source that is known to be that ensemble's history: another one's zxids say nothing about it.
 	ChangedSince wire.Zxid
+	// Undo, unless zero, selects only the znodes that this change has touched. Target must be the zxid before it.
+	Undo ChangeRange
+	// UndoesLaterChanges means that the undo overwrites later changes, and so may have to create more ancestors.
+	UndoesLaterChanges bool
+}
+
+// ReplayTree is a tree on which a log is replayed. It may lack what neither the records nor the selection read.
+type ReplayTree interface {
+	znode.View
+	AppliedZxid() wire.Zxid
+	ApplyTxn(r *schema.Record, txn *znode.Txn, events []znode.Event) []znode.Event
 }
 
 // ExtractedSubtree is a subtree as it was at the recovery target.
@@ -50,11 +61,20 @@ type ExtractedSubtree struct {
 type subtreeExtraction struct {
 	SubtreeSelection
 	ExtractedSubtree
-	tree          *znode.Tree
+	tree          ReplayTree
+	change        *changeExtraction              // nil unless this is an undo
 	pastTarget    func(next *schema.Record) bool // reports whether a record is after the recovery target
 	index         map[string]int                 // index into Nodes, by source and destination path; nil until capture
 	missesChanges bool                           // a gap ends after ChangedSince
 	damage        error                          // why the replay stopped between the recovery target and the end of the backup
+}
+
+func newSubtreeExtraction(q SubtreeSelection) *subtreeExtraction {
+	x := &subtreeExtraction{SubtreeSelection: q}
+	if q.Undo.First != 0 {
+		x.change = newChangeExtraction(x)
+	}
+	return x
 }
 
 // ExtractSubtree reads a subtree from a backup. With cfg or o.Listed, it continues with the WAL of that running ensemble,
@@ -69,7 +89,7 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 	if err != nil {
 		return nil, err
 	}
-	x := &subtreeExtraction{SubtreeSelection: q}
+	x := newSubtreeExtraction(q)
 	x.TimeUncertainty = moment.uncertainty
 	x.pastTarget = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid }
 	if moment.afterEnd {
@@ -96,15 +116,19 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 			x.TimeUncertainty = withTail.uncertainty
 		}
 	}
-	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
+	if needed := max(moment.zxid, Zxid(q.Undo.Last)); (x.index == nil || x.change != nil) && Zxid(x.tree.AppliedZxid()) < needed {
 		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, "+
-			"and the requested zxid was not found in the running servers' transaction log either", moment.zxid, m.Zxid), unread)
+			"and the requested zxid was not found in the running servers' transaction log either", needed, m.Zxid), x.damage, unread)
 	}
 	if x.index == nil {
 		x.BackupEndsBeforeTarget = moment.afterEnd && unread != nil
 		x.capture()
 	}
-	if len(x.Nodes) == 0 {
+	if x.change != nil {
+		if err := x.change.finish(); err != nil {
+			return nil, err
+		}
+	} else if len(x.Nodes) == 0 {
 		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). "+
 			"Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, formatTime(x.Time))
@@ -163,6 +187,9 @@ func (x *subtreeExtraction) replay(s *Store, m *Manifest, from Zxid) error {
 			x.damage = harm
 			return nil
 		}
+		if wire.Zxid(at) < x.Undo.Last {
+			return errors.Join(fmt.Errorf("cannot undo %v: the backup has no log between %v and %v", x.Undo, at, base.Zxid), harm)
+		}
 		x.tree = restorer.TreeAt(wire.Zxid(base.Zxid))
 		x.recordGap(x.tree, fmt.Sprintf("the backup has no log between %v and %v", at, base.Zxid))
 	}
@@ -179,6 +206,9 @@ func (x *subtreeExtraction) step(r *schema.Record) error {
 		x.Time = time.UnixMilli(r.Time)
 	}
 	txn, _ := znode.Evaluate(x.tree, r)
+	if x.change != nil && x.index != nil {
+		x.change.add(r, &txn)
+	}
 	for _, c := range txn.Changes {
 		i, tracked := x.index[c.Path]
 		if !tracked {
@@ -208,6 +238,23 @@ func (x *subtreeExtraction) endHistory() {
 	}
 }
 
+// NodeOf returns the node that restores a znode's content at a path.
+func NodeOf(path string, z *schema.Znode) subtree.Node {
+	n := subtree.Node{Path: path}
+	setContent(&n, z)
+	return n
+}
+
+func setContent(n *subtree.Node, z *schema.Znode) {
+	n.Data = z.Data
+	n.ACL = *z.ACL
+	n.Kind = z.Kind
+	n.TTL = 0
+	if z.Kind == wire.TTL {
+		n.TTL = z.OwnerOrTTL
+	}
+}
+
 // raiseVersions raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
 func raiseVersions(n *subtree.Node, z *schema.Znode) {
 	n.Version, n.Aversion, n.NextSequence = znode.MaxVersionCounter(n.Version, z.Version+1),
@@ -219,15 +266,13 @@ func raiseVersions(n *subtree.Node, z *schema.Znode) {
 func (x *subtreeExtraction) capture() {
 	x.Zxid, x.index = x.tree.AppliedZxid(), make(map[string]int)
 	x.History.Changed = make(map[string]bool)
-	if z, _ := x.tree.Lookup(x.Path); z == nil {
+	if z, _ := x.tree.Lookup(x.Path); z == nil || x.change != nil { // an undo copies each znode when the change touches it
 		return
 	}
 	add := func(path, to string, ancestor bool) {
 		z, _ := x.tree.Lookup(path)
-		n := subtree.Node{Path: to, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, IsAboveSubtree: ancestor}
-		if z.Kind == wire.TTL {
-			n.TTL = z.OwnerOrTTL
-		}
+		n := NodeOf(to, z)
+		n.IsAboveSubtree = ancestor
 		raiseVersions(&n, z)
 		if to == path {
 			n.Czxid = z.Czxid
@@ -253,9 +298,9 @@ func (x *subtreeExtraction) capture() {
 	}
 }
 
-// recordGap records a gap in the log, and raises the nodes' counters to cover the missing transactions. after is the tree at
-// the end of the gap, or nil if that is unknown.
-func (x *subtreeExtraction) recordGap(after *znode.Tree, what string) {
+// recordGap records a gap in the log, and raises the nodes' counters to cover the missing transactions. after is the tree at the
+// end of the gap, or nil if that is unknown.
+func (x *subtreeExtraction) recordGap(after ReplayTree, what string) {
 	x.LogGaps = append(x.LogGaps, what)
 	if after == nil || after.AppliedZxid() > x.ChangedSince {
 		x.missesChanges = true

@@ -12,7 +12,7 @@ import (
 )
 
 // scanBoth returns the history of requests with the zxids 1, 2 and so on: replayed, and from before a checkpoint.
-func scanBoth(q Query, requests ...wire.Request) (replayed, inferred *History) {
+func scanBoth(q Query, requests ...wire.Request) (replayed, unreplayed *History) {
 	var records []*schema.Record
 	tree := znode.New()
 	for i, request := range requests {
@@ -46,6 +46,7 @@ func scanWith(d *details, checkpoint *znode.Tree, q Query, records []*schema.Rec
 	for _, r := range records {
 		s.record(r)
 	}
+	s.finish()
 	return s
 }
 
@@ -61,8 +62,8 @@ func TestLog_NamesAGuardedChangeOfTheConsolePlainly(t *testing.T) {
 		"delete":       multi(guard, remove),
 		"multi delete": multi(&wire.CheckStat{Path: "/a", Version: -1}, remove), // a client's own multi
 	} {
-		replayed, inferred := scanBoth(Query{Path: "/a"}, createOf("/a", "", wire.ModePersistent), request)
-		for _, h := range []*History{replayed, inferred} {
+		replayed, unreplayed := scanBoth(Query{Path: "/a"}, createOf("/a", "", wire.ModePersistent), request)
+		for _, h := range []*History{replayed, unreplayed} {
 			if got := h.Changes[len(h.Changes)-1].Operation; got != want {
 				t.Errorf("operation = %q, want %q", got, want)
 			}
@@ -70,44 +71,32 @@ func TestLog_NamesAGuardedChangeOfTheConsolePlainly(t *testing.T) {
 	}
 }
 
-func TestLog_ShowsTheValuesAndSequentialNamesOfARangeBeforeTheCheckpoint(t *testing.T) {
-	job := func(data string) wire.Request { return createOf("/j-", data, wire.ModePersistentSequential) }
+func TestLog_ListsRequestsBeforeTheCheckpointWithValuesAndWithoutResults(t *testing.T) {
 	set := func(data string, version int32) wire.Request {
 		return &wire.SetData{Path: "/a", Data: []byte(data), Version: version}
 	}
-	replayed, inferred := scanBoth(Query{Path: "/", Recursive: true, IncludeValues: true, FromZxid: 2, ToZxid: 8},
+	_, h := scanBoth(Query{Path: "/", Recursive: true, IncludeValues: true, FromZxid: 2, ToZxid: 5},
 		createOf("/a", "before the range", wire.ModePersistent),
-		set("overwritten", -1),
 		set("last", -1),
 		set("refused", 0),
-		multi(job("one"), job("two")),
-		job("gone"),
-		&wire.Delete{Path: "/j-0000000003", Version: -1},
-		job("kept"),
-		job("after the range"))
+		createOf("/j-", "job", wire.ModePersistentSequential),
+		&wire.Delete{Path: "/j-0000000001", Version: -1},
+		set("after the range", -1))
 	var got []string
-	for i, c := range inferred.Changes {
-		line := c.Path + " " + c.Result
-		if c.New != nil {
-			line += " new " + *c.New.Data
-			if want := replayed.Changes[i]; c.Path != want.Path || c.New.String() != want.New.String() {
-				t.Errorf("%s has %v, but a replay gives %s and %v", c.Path, c.New, want.Path, want.New)
-			}
+	for _, c := range h.Changes {
+		if c.Result != "" || c.Old != nil || c.New != nil {
+			t.Errorf("got %+v, want no result", c)
 		}
-		if c.Requested != nil {
-			line += " requested " + *c.Requested.Data
+		if got = append(got, c.Path); c.Requested != nil {
+			got = append(got, *c.Requested.Data)
 		}
-		got = append(got, line)
 	}
-	want := []string{"/a unknown requested overwritten", "/a ok new last", "/a failed", "/j-0000000001 ok new one", "/j-0000000002 ok new two",
-		"/j-?????????? unknown requested gone", "/j-0000000003 unknown", "/j-0000000004 ok new kept"}
-	if !slices.Equal(got, want) {
+	if want := []string{"/a", "last", "/a", "refused", "/j-??????????", "job", "/j-0000000001"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	var out strings.Builder
-	if err := inferred.Print(&out); err != nil || !strings.Contains(out.String(), `requested: "overwritten"`) ||
-		strings.Contains(out.String(), "To undo") || strings.Contains(out.String(), "The log begins") {
-		t.Errorf("got %v and this output, want the requested values, and no advice about the log:\n%s", err, out.String())
+	if err := h.Print(&out); err != nil || !strings.Contains(out.String(), `requested: "refused"`) || strings.Contains(out.String(), "The log begins") {
+		t.Errorf("got %v and this output, want the requested values, and no advice about the log's start:\n%s", err, out.String())
 	}
 }
 
@@ -120,8 +109,8 @@ func TestPrint_SaysThatARangeBeginsBeforeTheLog(t *testing.T) {
 }
 
 func TestLog_ShowsNoValueUnlessAsked(t *testing.T) {
-	_, inferred := scanBoth(Query{Path: "/a"}, createOf("/a", "secret", wire.ModePersistent), &wire.SetData{Path: "/a", Version: -1})
-	if len(inferred.Changes) != 2 || slices.ContainsFunc(inferred.Changes, func(c Change) bool { return c.New != nil || c.Requested != nil }) {
-		t.Errorf("got %+v, want two changes without values", inferred.Changes)
+	_, unreplayed := scanBoth(Query{Path: "/a"}, createOf("/a", "secret", wire.ModePersistent), &wire.SetData{Path: "/a", Version: -1})
+	if len(unreplayed.Changes) != 2 || slices.ContainsFunc(unreplayed.Changes, func(c Change) bool { return c.New != nil || c.Requested != nil }) {
+		t.Errorf("got %+v, want two changes without values", unreplayed.Changes)
 	}
 }

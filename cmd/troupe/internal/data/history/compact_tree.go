@@ -22,7 +22,7 @@ type compactTree struct {
 	compact  map[pathKey]compactZnode
 	counters map[pathKey]counters // only those that are not all 0
 	detailed map[string]*schema.Znode
-	children map[string]set[string] // the names below the znodes of details.subtrees
+	children map[string]set[string] // only of the znodes that details.listsChildren selects
 
 	sessions   set[wire.SessionID]
 	ephemerals map[wire.SessionID]set[string]
@@ -83,8 +83,11 @@ func (t *compactTree) load(path string, z *schema.Znode) {
 	}
 }
 
-// apply applies an evaluated record.
-func (t *compactTree) apply(r *schema.Record, txn *znode.Txn) {
+// AppliedZxid implements backup.ReplayTree.
+func (t *compactTree) AppliedZxid() wire.Zxid { return t.applied }
+
+// ApplyTxn implements backup.ReplayTree. It adds no events.
+func (t *compactTree) ApplyTxn(r *schema.Record, txn *znode.Txn, events []znode.Event) []znode.Event {
 	for _, c := range txn.Changes {
 		switch c.Kind {
 		case znode.ChangeCreate:
@@ -95,6 +98,13 @@ func (t *compactTree) apply(r *schema.Record, txn *znode.Txn) {
 			delete(t.detailed, c.Path)
 			delete(t.compact, keyOf(c.Path))
 			delete(t.counters, keyOf(c.Path))
+		case znode.ChangeMetadata:
+			// A parent changes with every child, so its data are not copied again. Only a quota's usage has new data.
+			if was := t.detailed[c.Path]; was != nil && !subtree.IsSystemPath(c.Path) {
+				t.keep(c.Path, c.Node, was.Data)
+			} else {
+				t.store(c.Path, c.Node, was != nil)
+			}
 		default:
 			t.store(c.Path, c.Node, t.detailed[c.Path] != nil)
 		}
@@ -106,6 +116,7 @@ func (t *compactTree) apply(r *schema.Record, txn *znode.Txn) {
 		delete(t.sessions, r.Session)
 	}
 	t.applied = r.Zxid
+	return events
 }
 
 // link counts a znode as a child of its parent and as an ephemeral of its session, or undoes that if by is -1.
@@ -118,7 +129,7 @@ func (t *compactTree) link(path string, z *schema.Znode, by int32) {
 	c := t.counters[key]
 	c.children += by
 	t.counters[key] = c
-	if t.details.isInSubtree(parent) {
+	if t.details.listsChildren(parent) {
 		setMember(t.children, parent, name, by > 0)
 	}
 	if z.Kind == wire.Ephemeral {
@@ -127,21 +138,26 @@ func (t *compactTree) link(path string, z *schema.Znode, by int32) {
 }
 
 func (t *compactTree) store(path string, z *schema.Znode, isDetail bool) {
-	acl := t.indexOf(*z.ACL)
 	if isDetail {
-		own := *z
-		own.ACL, own.Data = t.acls[acl], t.dataOfLength(len(z.Data))
 		if t.details.needsData(path) {
-			own.Data = bytes.Clone(z.Data)
+			t.keep(path, z, bytes.Clone(z.Data))
+		} else {
+			t.keep(path, z, t.dataOfLength(len(z.Data)))
 		}
-		t.detailed[path] = &own
 		return
 	}
 	key := keyOf(path)
-	t.compact[key] = compactZnode{version: z.Version, dataLength: int32(len(z.Data)), acl: acl}
+	t.compact[key] = compactZnode{version: z.Version, dataLength: int32(len(z.Data)), acl: t.indexOf(*z.ACL)}
 	if c, exists := t.counters[key]; exists || z.ChildrenCreated != 0 || z.Aversion != 0 {
 		t.counters[key] = counters{children: c.children, childrenCreated: z.ChildrenCreated, aversion: z.Aversion}
 	}
+}
+
+// keep stores a detail, with data that nobody will change.
+func (t *compactTree) keep(path string, z *schema.Znode, data []byte) {
+	own, acl := *z, t.indexOf(*z.ACL)
+	own.ACL, own.Data = t.acls[acl], data
+	t.detailed[path] = &own
 }
 
 func (t *compactTree) indexOf(acl []wire.ACL) uint32 {
@@ -187,7 +203,7 @@ func (t *compactTree) Lookup(path string) (z *schema.Znode, children int) {
 		Aversion: c.aversion, ChildrenCreated: c.childrenCreated}, int(c.children)
 }
 
-// Children implements znode.View for the znodes of details.subtrees.
+// Children implements znode.View for the znodes that details.listsChildren selects.
 func (t *compactTree) Children(path string) (names []string, bytes int) {
 	names = slices.Sorted(maps.Keys(t.children[cmp.Or(path, "/")]))
 	return names, len(strings.Join(names, ""))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/cmd/troupe/internal/data/backup"
 	"troupe/cmd/troupe/internal/data/subtree"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -26,23 +27,55 @@ func keyOf(path string) pathKey {
 
 // details selects the znodes of which a compactTree keeps everything. It must have seen all records before the tree is built.
 type details struct {
-	query      Query
-	checkpoint wire.Zxid // the results of the records up to it are inferred, and later records are evaluated
+	query  Query
+	start  wire.Zxid          // the zxid of the checkpoint, after which the records are evaluated
+	undone backup.ChangeRange // the records whose znodes an undo restores
 
 	paths    set[pathKey]
-	subtrees set[pathKey]   // the roots of subtrees whose znodes a record lists or counts
-	czxids   set[wire.Zxid] // of the sequential creates whose names are inferred
+	subtrees set[pathKey] // the roots of subtrees whose znodes a record lists or counts
+	// A restore copies these znodes and subtrees, so it needs their data too.
+	copied, copiedSubtrees set[pathKey]
+	listed                 set[pathKey] // other znodes of which it needs the children's names
 	// named has the paths of the records after the checkpoint, and their parents. It is nil without a checkpoint.
 	named set[pathKey]
 	grew  bool // a record has added to paths or subtrees
 }
 
-func newDetails(q Query, checkpoint wire.Zxid) *details {
-	d := &details{query: q, checkpoint: checkpoint, paths: set[pathKey]{keyOf(q.Path): {}}, subtrees: set[pathKey]{}, czxids: set[wire.Zxid]{}}
-	if checkpoint != 0 {
+func newDetails(q Query, start wire.Zxid) *details {
+	d := &details{query: q, start: start, paths: set[pathKey]{}, subtrees: set[pathKey]{},
+		copied: set[pathKey]{}, copiedSubtrees: set[pathKey]{}, listed: set[pathKey]{}}
+	if start != 0 {
 		d.named = set[pathKey]{}
 	}
 	return d
+}
+
+// copyPath selects a znode and its ancestors for a restore.
+func (d *details) copyPath(path string) {
+	for ; path != "" && !d.copied.has(keyOf(path)); path, _ = wire.SplitPath(path) {
+		d.copied[keyOf(path)] = struct{}{}
+	}
+}
+
+// copySubtree selects a subtree and its ancestors for a restore.
+func (d *details) copySubtree(root string) {
+	d.copyPath(root)
+	d.add(d.subtrees, root)
+	d.add(d.copiedSubtrees, root)
+}
+
+// copyNamed selects the znodes that a record may change for a restore. The others are ephemeral or new.
+func (d *details) copyNamed(r *schema.Record) {
+	for _, op := range operations(r) {
+		path, changes := requestedPath(op)
+		switch _, isRecursive := op.(*wire.RemoveRecursive); {
+		case !changes:
+		case isRecursive && !znode.IsBuiltIn(path):
+			d.copySubtree(path)
+		default:
+			d.copyPath(path)
+		}
+	}
 }
 
 // operations returns the operations of a multi, or else the request itself.
@@ -63,18 +96,19 @@ func (d *details) add(to set[pathKey], path string) {
 }
 
 func (d *details) addRecord(r *schema.Record) {
-	ops := operations(r)
-	for _, op := range ops {
-		if r.Zxid > d.checkpoint {
-			d.addEvaluated(r, op)
-		} else if path, changes := changedPath(op); changes {
-			d.addInferred(r, op, path, len(ops) > 1)
-		}
+	if r.Zxid <= d.start {
+		return
+	}
+	if d.undone.Has(r.Zxid) {
+		d.copyNamed(r)
+	}
+	for _, op := range operations(r) {
+		d.addOperation(r, op)
 	}
 }
 
-// addEvaluated notes what evaluating and printing an operation reads beyond a compactZnode.
-func (d *details) addEvaluated(r *schema.Record, op wire.Request) {
+// addOperation notes what evaluating and printing an operation reads beyond a compactZnode.
+func (d *details) addOperation(r *schema.Record, op wire.Request) {
 	if d.named != nil {
 		path := wire.PathOf(op)
 		parent, _ := wire.SplitPath(path)
@@ -97,49 +131,34 @@ func (d *details) addEvaluated(r *schema.Record, op wire.Request) {
 	}
 }
 
-// addInferred notes the checkpoint's znodes that show the result of an earlier operation, if that result is listed or may
-// decide where a series of deletes begins.
-func (d *details) addInferred(r *schema.Record, op wire.Request, path string, hasSiblings bool) {
-	q, isNeeded := d.query, d.query.hasRecord(r) && d.query.hasPath(path)
-	switch op := op.(type) {
-	case *wire.Create:
-		if op.Mode.Sequential() && (q.hasRecord(r) && q.hasPath(path+unknownSequence) || hasSiblings && strings.HasPrefix(q.Path, path)) {
-			d.czxids[r.Zxid] = struct{}{}
-		}
-		isNeeded = isNeeded || op.Mode.Ephemeral() && q.hasPath(path) // the end of its session may be listed
-	case *wire.Delete:
-		isNeeded = subtree.IsWithin(path, q.Path)
-	case *wire.RemoveRecursive:
-		isNeeded = isNeeded || subtree.IsWithin(q.Path, path)
-	}
-	if isNeeded {
-		d.add(d.paths, path)
-	}
-}
-
 // has reports whether a znode is a detail.
 func (d *details) has(path string, z *schema.Znode) bool {
 	switch {
 	case z.Kind != wire.Persistent: // it can end without a client's request that names it
 	case path == "/", subtree.IsSystemPath(path):
-	case d.czxids.has(z.Czxid):
 	default:
-		return d.paths.has(keyOf(path)) || d.isInSubtree(path)
+		key := keyOf(path)
+		return d.paths.has(key) || d.copied.has(key) || isInAny(d.subtrees, path)
 	}
 	return true
 }
 
-func (d *details) isInSubtree(path string) bool {
-	for ; len(d.subtrees) > 0 && path != ""; path, _ = wire.SplitPath(path) {
-		if d.subtrees.has(keyOf(path)) {
+func isInAny(roots set[pathKey], path string) bool {
+	for ; len(roots) > 0 && path != ""; path, _ = wire.SplitPath(path) {
+		if roots.has(keyOf(path)) {
 			return true
 		}
 	}
 	return false
 }
 
+func (d *details) listsChildren(path string) bool {
+	return isInAny(d.subtrees, path) || len(d.listed) > 0 && d.listed.has(keyOf(path))
+}
+
 func (d *details) needsData(path string) bool {
-	return subtree.IsSystemPath(path) || d.query.IncludeValues && d.query.hasPath(path)
+	isShown := d.query.IncludeValues && d.query.hasPath(path)
+	return isShown || subtree.IsSystemPath(path) || d.copied.has(keyOf(path)) || isInAny(d.copiedSubtrees, path)
 }
 
 // mayBeRead reports whether a record may read a znode of the checkpoint: as its path, as the parent of an ephemeral, or

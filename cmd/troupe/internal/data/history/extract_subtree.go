@@ -3,7 +3,6 @@ package history
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"troupe/cmd/troupe/internal/data/backup"
@@ -21,18 +20,11 @@ type UndoQuery struct {
 	// DivergedAt, if not 0, is the last zxid that the files share with the ensemble. The result then has only what the
 	// writes after it have changed.
 	DivergedAt wire.Zxid
-	// IncludeUnverified also returns the znodes that are rebuilt from requests whose results are unknown.
-	IncludeUnverified bool
 }
 
 // RecoveredSubtree is what a server's files have of a subtree.
 type RecoveredSubtree struct {
 	*backup.ExtractedSubtree
-	// Unproven are the znodes whose state at the recovery target the files do not prove, sorted by path.
-	Unproven []UnprovenZnode
-	// Checkpoint is the zxid of the server's checkpoint if that is after the recovery target, and otherwise 0. If it is
-	// 0, the subtree is exact.
-	Checkpoint wire.Zxid
 	// MayBeUncommitted means that the files were set aside without knowing the recovery target to be committed.
 	MayBeUncommitted bool
 }
@@ -47,15 +39,35 @@ func ExtractSubtree(dataDir, dataLogDir string, q UndoQuery) (result *RecoveredS
 }
 
 func (l *serverLog) extractSubtree(q UndoQuery) (*RecoveredSubtree, error) {
-	if err := l.loadTree(q.Path); err != nil {
-		return nil, err
+	if q.LiveZxid == 0 {
+		q.ChangedSince = 0
+	}
+	if q.Undo.First != 0 {
+		return l.extractChange(q)
 	}
 	result, err := l.extract(q)
-	if err == nil && len(result.Nodes) == 0 && len(result.Unproven) == 0 && result.History.Fork == nil {
+	if err == nil && len(result.Nodes) == 0 && result.History.Fork == nil {
 		return nil, fmt.Errorf("%w: the server's log has no %s at zxid %v. Run 'troupe log' to see when the znode was deleted, then choose an earlier "+
 			"restore point with --zxid or --time", wire.NoNode, subtree.QuotePath(q.Path), result.Zxid)
 	}
 	return result, err
+}
+
+// extractChange returns what undoes a change. It does not ask whether the change is committed, which a server may not have
+// stored yet: the plan writes only znodes that show the change.
+func (l *serverLog) extractChange(q UndoQuery) (*RecoveredSubtree, error) {
+	if q.Undo.First <= l.start {
+		return nil, errors.Join(l.unusable,
+			fmt.Errorf("the server's log can undo only the changes after zxid %v: name a backup with --from, or try another server's log", l.start))
+	}
+	d := newDetails(Query{}, l.start)
+	d.undone = q.Undo
+	tree, err := l.loadTree(d)
+	if err != nil {
+		return nil, err
+	}
+	x, err := l.replay(q, tree)
+	return &RecoveredSubtree{ExtractedSubtree: x}, err
 }
 
 func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
@@ -72,45 +84,56 @@ func (l *serverLog) extract(q UndoQuery) (*RecoveredSubtree, error) {
 	if err != nil {
 		return nil, err
 	}
+	switch {
+	case q.DivergedAt != 0 && q.DivergedAt >= target:
+		return nil, fmt.Errorf("--diverged-at %v is not before the restore point %v, so there are no lost writes between them", q.DivergedAt, target)
+	case q.DivergedAt != 0 && target < l.start:
+		return nil, fmt.Errorf("these files cannot tell the lost writes apart before their checkpoint: give --zxid %v or a later one", l.start)
+	case target < l.start:
+		return nil, errors.Join(l.unusable,
+			fmt.Errorf("the server's oldest checkpoint, at zxid %v, is later than the restore point: restore from a backup, or from another server's log", l.start))
+	}
 	q.Target = backup.RecoveryTarget{Zxid: target}
-	result := &RecoveredSubtree{MayBeUncommitted: target > l.committed}
-	if q.DivergedAt != 0 {
-		if err := l.extractLostWrites(q, result); err != nil {
-			return nil, err
-		}
-		result.Zxid, result.Time = target, at
-		return result, nil
-	}
-	if q.LiveZxid == 0 {
-		q.ChangedSince = 0
-	}
-	var early *earlyRequests
-	if checkpoint := l.tree.AppliedZxid(); checkpoint > target {
-		result.Checkpoint, early = checkpoint, newEarlyRequests(q.Path, target, l.tree)
-	}
-	extraction, last := backup.NewLogExtraction(q.SubtreeSelection, l.tree), wire.Zxid(0)
-	err = l.scan(func(r *schema.Record) error {
-		last = r.Zxid
-		if r.Zxid <= result.Checkpoint {
-			early.add(r)
-		}
-		return extraction.Step(r)
-	})
+	tree, err := l.loadTree(subtreeDetails(q, l.start))
 	if err != nil {
 		return nil, err
 	}
-	result.ExtractedSubtree = extraction.Subtree()
+	result := &RecoveredSubtree{MayBeUncommitted: target > l.committed}
+	if q.DivergedAt != 0 {
+		result.ExtractedSubtree, err = l.extractLostWrites(q, tree)
+	} else {
+		result.ExtractedSubtree, err = l.replay(q, tree)
+	}
+	if err != nil {
+		return nil, err
+	}
 	result.Zxid, result.Time = target, at
 	result.TimeUncertainty = uncertainty
-	switch {
-	case early != nil:
-		result.Nodes, result.Unproven = early.rewind(result.Nodes, q)
-		slices.SortFunc(result.Unproven, compareUnproven)
-		extraction.AddGap(fmt.Sprintf("the results of the requests up to the server's checkpoint at %v are unknown", result.Checkpoint))
-	case q.LiveZxid == 0 || last < q.LiveZxid:
-		extraction.AddGap(fmt.Sprintf("the log ends at %v, and may lack the ensemble's latest transactions", max(last, l.trimmed)))
-	}
 	return result, nil
+}
+
+// subtreeDetails selects what the restore of a subtree reads.
+func subtreeDetails(q UndoQuery, start wire.Zxid) *details {
+	d := newDetails(Query{}, start)
+	d.copySubtree(q.Path)
+	d.add(d.subtrees, q.RestorePath)
+	for up := q.Path; q.DivergedAt != 0 && up != ""; up, _ = wire.SplitPath(up) {
+		d.add(d.listed, up)
+	}
+	return d
+}
+
+// replay extracts the selection, and follows its znodes to the end of the log.
+func (l *serverLog) replay(q UndoQuery, tree *compactTree) (*backup.ExtractedSubtree, error) {
+	extraction := backup.NewLogExtraction(q.SubtreeSelection, tree)
+	if err := l.scanFrom(l.start+1, extraction.Step); err != nil {
+		return nil, err
+	}
+	gap := ""
+	if last := max(tree.applied, l.trimmed); q.LiveZxid == 0 || last < q.LiveZxid {
+		gap = fmt.Sprintf("the log ends at %v, and may lack the ensemble's latest transactions", last)
+	}
+	return extraction.Subtree(gap)
 }
 
 // resolve returns the zxid and time of the last record up to a zxid, which findTime may have chosen. That record must be

@@ -16,26 +16,17 @@ type Change struct {
 	Identity  []string  `json:"identity"`  // scheme:name of each identity of the client
 	Operation string    `json:"operation"` // ZooKeeper's name for the operation
 	Path      string    `json:"path"`
-	Result    string    `json:"result"`    // "ok", ResultUnknown, ResultRolledBack, or ZooKeeper's name of the error
-	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
+	Result    string    `json:"result,omitempty"` // "ok", ResultRolledBack, or ZooKeeper's name of the error; "" if the request cannot be replayed
+	Committed bool      `json:"committed"`        // false if this server does not know yet whether the request was committed
 	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil
-	// if the znode did not exist. Before the server's last checkpoint, Old is nil, and New is set only if the checkpoint
-	// still has the znode as the request has left it.
+	// if the znode did not exist.
 	Old *ZnodeValue `json:"old,omitempty"`
 	New *ZnodeValue `json:"new,omitempty"`
-	// Requested takes the place of New for the other requests from before that checkpoint, unless they are known to have failed.
+	// Requested takes their place for a request that cannot be replayed.
 	Requested *RequestedValue `json:"requested,omitempty"`
 
-	ephemeral bool
 	isUnnamed bool // Path ends with unknownSequence
 }
-
-// ResultUnknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
-// it.
-const ResultUnknown = "unknown"
-
-// resultFailed is the Result of such a request if the checkpoint shows that it had no effect.
-const resultFailed = "failed"
 
 // ResultRolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
 const ResultRolledBack = "rolled back"
@@ -52,16 +43,17 @@ type History struct {
 	ReachesFirstTxn bool     `json:"whole"`
 	Changes         []Change `json:"changes"`
 	// Gaps are the parts of the log that a backup does not have.
-	Gaps     []backup.LogGap `json:"gaps,omitempty"`
-	UndoHint *UndoHint       `json:"undo,omitempty"`
-	// ReplayableFrom is the earliest zxid whose znodes a server's own files have completely.
-	ReplayableFrom wire.Zxid `json:"-"`
+	Gaps []backup.LogGap `json:"gaps,omitempty"`
+	// UndoHint is the latest listed change that can be undone; nil if there is none.
+	UndoHint *UndoHint `json:"undo,omitempty"`
+	// UnusableCheckpoint says why the server's older checkpoint cannot be read, so that fewer requests have results.
+	UnusableCheckpoint error `json:"-"`
 
-	undoWindow   *undoWindow // nil unless the source is the log that a server uses
-	hasTimeRange bool        // the query has --since or --until
-	hasZxidRange bool        // the query has --from-zxid or --to-zxid
-	hasFromZxid  bool        // the log reaches back to Query.FromZxid
-	values       bool
+	earlierDeletion  *UndoHint // the latest listed deletion, unless that is UndoHint
+	lacksChangeStart bool      // the latest listed change has begun before the log, so there is no UndoHint
+	hasTimeRange     bool      // the query has --since or --until
+	hasZxidRange     bool      // the query has --from-zxid or --to-zxid
+	hasFromZxid      bool      // the log reaches back to Query.FromZxid
 }
 
 // Query selects the changes to read.
@@ -73,7 +65,6 @@ type Query struct {
 	Since, Until time.Time
 	// FromZxid and ToZxid are the first and the last transaction to list; 0 for no limit.
 	FromZxid, ToZxid wire.Zxid
-	SnapCount        int // the server's snapCount; 0 if it is unknown
 }
 
 func (q Query) hasZxid(z wire.Zxid) bool { return z >= q.FromZxid && (q.ToZxid == 0 || z <= q.ToZxid) }

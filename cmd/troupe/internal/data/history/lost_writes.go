@@ -14,7 +14,7 @@ import (
 // lostWrites replays a log that has diverged from the ensemble's after a common zxid, and notes what the writes after that
 // zxid have changed.
 type lostWrites struct {
-	tree    *znode.Tree
+	tree    *compactTree
 	root    string
 	common  wire.Zxid
 	history subtree.History
@@ -23,19 +23,13 @@ type lostWrites struct {
 }
 
 // extractLostWrites returns only the znodes that the writes after q.DivergedAt have created or changed, and their ancestors.
-func (l *serverLog) extractLostWrites(q UndoQuery, result *RecoveredSubtree) error {
-	switch checkpoint := l.tree.AppliedZxid(); {
-	case q.DivergedAt >= q.Target.Zxid:
-		return fmt.Errorf("--diverged-at %v is not before the restore point %v, so there are no lost writes between them", q.DivergedAt, q.Target.Zxid)
-	case checkpoint > q.Target.Zxid:
-		return fmt.Errorf("these files cannot tell the lost writes apart before their checkpoint: give --zxid %v or a later one", checkpoint)
-	}
-	w := &lostWrites{tree: l.tree, root: q.Path, common: q.DivergedAt, deleted: make(map[string]bool),
+func (l *serverLog) extractLostWrites(q UndoQuery, tree *compactTree) (*backup.ExtractedSubtree, error) {
+	w := &lostWrites{tree: tree, root: q.Path, common: q.DivergedAt, deleted: make(map[string]bool),
 		history: subtree.History{ACLVersions: map[string]int32{}, Fork: &subtree.Fork{
 			Before: map[string]subtree.Children{}, After: map[string][]string{}}}}
-	isComplete := l.tree.AppliedZxid() <= w.common
-	err := l.scan(func(r *schema.Record) error {
-		if r.Zxid > w.tree.AppliedZxid() && r.Zxid <= q.Target.Zxid {
+	isComplete := tree.AppliedZxid() <= w.common
+	err := l.scanFrom(l.start+1, func(r *schema.Record) error {
+		if r.Zxid <= q.Target.Zxid {
 			txn, _ := znode.Evaluate(w.tree, r)
 			if isComplete && r.Zxid > w.common {
 				w.noteBefore(&txn)
@@ -45,14 +39,13 @@ func (l *serverLog) extractLostWrites(q UndoQuery, result *RecoveredSubtree) err
 		return nil
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if z, _ := w.tree.Lookup(q.Path); z == nil {
-		return fmt.Errorf("%w: these files have no %s at zxid %v. To see a lost deletion of it, give its parent with --path",
+		return nil, fmt.Errorf("%w: these files have no %s at zxid %v. To see a lost deletion of it, give its parent with --path",
 			wire.NoNode, subtree.QuotePath(q.Path), q.Target.Zxid)
 	}
-	result.ExtractedSubtree = &backup.ExtractedSubtree{Nodes: w.changedNodes(isComplete), History: w.history}
-	return nil
+	return &backup.ExtractedSubtree{Nodes: w.changedNodes(isComplete), History: w.history}, nil
 }
 
 // noteBefore records the state of what a lost transaction changes, unless an earlier one has changed it.
@@ -87,10 +80,8 @@ func (w *lostWrites) noteChildren(path string) {
 
 func (w *lostWrites) changedNodes(isComplete bool) (nodes []subtree.Node) {
 	add := func(path string, z *schema.Znode, isAncestor bool) {
-		n := subtree.Node{Path: path, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, IsAboveSubtree: isAncestor}
-		if z.Kind == wire.TTL {
-			n.TTL = z.OwnerOrTTL
-		}
+		n := backup.NodeOf(path, z)
+		n.IsAboveSubtree = isAncestor
 		if z.Czxid > w.common {
 			n.Version = z.Version
 		}

@@ -24,18 +24,17 @@ func TestExtractLostWrites_ReturnsOnlyChangedZnodesAndTheirAncestors(t *testing.
 		&wire.SetData{Path: "/a/data", Data: []byte("lost"), Version: -1},
 		createOf("/a/parent/new", "", wire.ModePersistent),
 	}
-	log := &serverLog{tree: znode.New(), scanFrom: func(_ wire.Zxid, each func(*schema.Record) error) error {
-		for i, request := range slices.Concat(common, lost) {
-			require.NoError(t, each(&schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.MaxClusterVersion, Op: request.Op(), Request: request}))
-		}
-		return nil
-	}}
+	var records []*schema.Record
+	for i, request := range slices.Concat(common, lost) {
+		records = append(records, &schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.MaxClusterVersion, Op: request.Op(), Request: request})
+	}
 	var q UndoQuery
 	q.Path = "/a"
 	q.DivergedAt = wire.Zxid(len(common))
 	q.Target.Zxid = wire.Zxid(len(common) + len(lost))
-	var result RecoveredSubtree
-	require.NoError(t, log.extractLostWrites(q, &result))
+	q.RestorePath = q.Path
+	result, err := logOf(znode.New(), records).extractSubtree(q)
+	require.NoError(t, err)
 
 	isAncestor := make(map[string]bool)
 	for _, n := range result.Nodes {

@@ -95,7 +95,7 @@ func TestLog_ListsEveryZnodeThatAWriteChanges(t *testing.T) {
 		replayed := scan(tree, []*schema.Record{last})
 		applyTo(tree, last)
 		after := contents(tree)
-		inferred := scan(tree, records) // the tree is now a checkpoint that has them all
+		unreplayed := scan(tree, records) // the tree is now a checkpoint that has them all
 
 		paths := maps.Clone(before)
 		maps.Copy(paths, after)
@@ -108,8 +108,9 @@ func TestLog_ListsEveryZnodeThatAWriteChanges(t *testing.T) {
 				t.Errorf("%v has changed %s, but the log lists %q", op, path, lines(replayed))
 			}
 			namesIt := func(c Change) bool { return c.Path == path || op == wire.OpRemoveRecursive }
-			if !slices.ContainsFunc(inferred, namesIt) {
-				t.Errorf("%v has changed %s before the checkpoint, but the log lists %q", op, path, lines(inferred))
+			// Only its result says which ephemerals a session had.
+			if op != wire.OpCloseSession && !slices.ContainsFunc(unreplayed, namesIt) {
+				t.Errorf("%v has changed %s before the checkpoint, but the log lists %q", op, path, lines(unreplayed))
 			}
 		}
 	}

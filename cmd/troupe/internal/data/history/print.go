@@ -5,9 +5,10 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/clipperhouse/displaywidth"
 )
@@ -39,76 +40,101 @@ func (h *History) Print(out io.Writer) error {
 			fmt.Fprintf(out, "The reason: %s.\n", gap.Reason)
 		}
 	}
-	if h.UndoHint != nil {
-		if h.undoWindow != nil && h.UndoHint.zxid >= h.ReplayableFrom {
-			fmt.Fprintln(out, h.undoWindow.describe(h.ReachesFirstTxn, time.Now()))
-		}
-		fmt.Fprintf(out, "To undo the deletion of %s, print a plan with this command:\n  %s\n", quoteIfNeeded(h.UndoHint.Path), h.UndoHint.Command)
+	h.printUndo(out)
+	return nil
+}
+
+// printUndo ends the output with the command, so that a script can take the last line.
+func (h *History) printUndo(out io.Writer) {
+	if d := h.earlierDeletion; d != nil {
+		fmt.Fprintf(out, "To undo the earlier deletion of %s, repeat this command with --to-zxid %v.\n", quoteIfNeeded(d.Path), d.change.Last)
+	}
+	switch hint := h.UndoHint; {
+	case h.lacksChangeStart:
+		fmt.Fprintln(out, "The last change has many requests, and began before this log. To undo it, name a backup with --data.")
+	case hint == nil:
+	case hint.isDeletion:
+		fmt.Fprintf(out, "To undo the deletion of %s, print a plan with this command:\n  %s\n", quoteIfNeeded(hint.Path), hint.Command)
+	default:
+		fmt.Fprintf(out, "To undo the last change of %s, print a plan with this command:\n  %s\n", quoteIfNeeded(hint.Path), hint.Command)
+	}
+}
+
+func (h *History) writeTable(out io.Writer) error {
+	if err := writeTable(out, h.rows); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(h.Changes, func(c Change) bool { return !c.Committed }) {
+		fmt.Fprintln(out, "* This server does not know yet whether it was committed.")
+	}
+	if slices.ContainsFunc(h.Changes, func(c Change) bool { return c.Result == "" }) {
+		fmt.Fprintln(out, noResult+": the request is older than the server's oldest checkpoint, so it has no result here, and may have failed. "+
+			"A backup has the results and the old values: name it with --data.")
+	}
+	if slices.ContainsFunc(h.Changes, func(c Change) bool { return c.isUnnamed }) {
+		fmt.Fprintln(out, unknownSequence+": the sequence number is part of that result.")
 	}
 	return nil
 }
 
-func (h *History) writeTable(out io.Writer) error {
-	rows := [][]string{{"TIME", "ZXID", "SESSION", "OPERATION", "RESULT", "PATH", "IDENTITY"}}
-	var unknown, open, valueless, unnamed bool
-	for _, c := range h.Changes {
-		result := c.Result
-		unknown = unknown || result == ResultUnknown
-		if !c.Committed {
-			result, open = result+"*", true
+// noResult is what the table has in place of the result of a request that cannot be replayed.
+const noResult = "-"
+
+// rows returns the table's rows. That of a value has one cell.
+func (h *History) rows(withValues bool) iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		if !yield([]string{"TIME", "ZXID", "SESSION", "OPERATION", "RESULT", "PATH", "IDENTITY"}) {
+			return
 		}
-		var who []string
-		for _, id := range c.Identity {
-			who = append(who, quoteIfNeeded(id))
+		for i := range h.Changes {
+			c := &h.Changes[i]
+			goOn := yield(c.row())
+			if withValues && c.Old != nil {
+				goOn = goOn && yield([]string{"    old: " + c.Old.String()})
+			}
+			if withValues && c.New != nil {
+				goOn = goOn && yield([]string{"    new: " + c.New.String()})
+			}
+			if withValues && c.Requested != nil {
+				goOn = goOn && yield([]string{"    requested: " + c.Requested.String()})
+			}
+			if !goOn {
+				return
+			}
 		}
-		rows = append(rows,
-			[]string{c.Time.Local().Format(timeLayout), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result,
-				quoteIfNeeded(c.Path), strings.Join(who, " ")})
-		if c.Old != nil {
-			rows = append(rows, []string{"    old: " + c.Old.String()})
-		}
-		if c.New != nil {
-			rows = append(rows, []string{"    new: " + c.New.String()})
-		}
-		if c.Requested != nil {
-			rows = append(rows, []string{"    requested: " + c.Requested.String()})
-		}
-		valueless = valueless || h.values && c.Old == nil && c.New == nil && (c.Result == "ok" || c.Result == ResultUnknown)
-		unnamed = unnamed || c.isUnnamed
 	}
-	if err := writeTable(out, rows); err != nil {
-		return err
+}
+
+func (c *Change) row() []string {
+	result := cmp.Or(c.Result, noResult)
+	if !c.Committed {
+		result += "*"
 	}
-	if open {
-		fmt.Fprintln(out, "* This server does not know yet whether it was committed.")
+	var who []string
+	for _, id := range c.Identity {
+		who = append(who, quoteIfNeeded(id))
 	}
-	if valueless {
-		fmt.Fprintln(out, "Before the server's last checkpoint, the log has only the requested values. A backup has the old ones too: name it with --data.")
-	}
-	if unnamed {
-		fmt.Fprintln(out, unknownSequence+": the sequence number is not known, because the znode is not in the last checkpoint.")
-	}
-	if unknown {
-		fmt.Fprintln(out, "unknown: the request is older than the last checkpoint, and may have been refused.")
-	}
-	return nil
+	return []string{c.Time.Local().Format(timeLayout), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result, quoteIfNeeded(c.Path), strings.Join(who, " ")}
 }
 
 // maxColumnWidth caps a column's width. Longer cells, such as very long paths, overflow instead of widening every row.
 const maxColumnWidth = 100
 
 // writeTable writes rows as a table. It measures the width on a terminal, where a Korean letter, for instance, takes two columns.
-func writeTable(out io.Writer, rows [][]string) error {
-	widths := make([]int, len(rows[0]))
-	for _, row := range rows {
+func writeTable(out io.Writer, rows func(withValues bool) iter.Seq[[]string]) error {
+	var widths []int
+	for row := range rows(false) {
+		if widths == nil {
+			widths = make([]int, len(row))
+		}
 		for i, cell := range row {
-			if width := displaywidth.String(cell); width <= maxColumnWidth && len(row) > 1 {
+			if width := displaywidth.String(cell); width <= maxColumnWidth {
 				widths[i] = max(widths[i], width)
 			}
 		}
 	}
 	w := bufio.NewWriter(out)
-	for _, row := range rows {
+	for row := range rows(true) {
 		for i, cell := range row {
 			end := "\n"
 			if i < len(row)-1 {

@@ -12,7 +12,7 @@ import (
 func TestPrint_AlignsWideCharacters(t *testing.T) {
 	h := History{Path: "/", ReachesFirstTxn: true, FirstZxid: "0x1"}
 	for _, path := range []string{"/a", "/앱", "/앱/두 단어"} {
-		h.Changes = append(h.Changes, Change{Path: path, Identity: []string{"digest:bob"}, Committed: true})
+		h.Changes = append(h.Changes, Change{Path: path, Result: "ok", Identity: []string{"digest:bob"}, Committed: true})
 	}
 	var out strings.Builder
 	if err := h.Print(&out); err != nil {

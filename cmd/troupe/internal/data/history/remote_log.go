@@ -22,55 +22,32 @@ import (
 )
 
 // ReadServers is ReadDataDir for the first server that sends its log. The sequence has each admin API, or why it is out of reach.
-func ReadServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q Query) (h *History, err error) {
+func ReadServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q Query) (*History, error) {
+	return fromAnyServer(ctx, servers, func(log *serverLog) (*History, error) { return log.readHistory(q) })
+}
+
+// ExtractFromServers is ExtractSubtree for the first running server whose log reaches back far enough.
+func ExtractFromServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q UndoQuery) (*RecoveredSubtree, error) {
+	return fromAnyServer(ctx, servers, func(log *serverLog) (*RecoveredSubtree, error) { return log.extractSubtree(q) })
+}
+
+func fromAnyServer[T any](ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], read func(*serverLog) (*T, error)) (result *T, _ error) {
 	var failures failures
 	for admin, err := range servers {
 		if err == nil {
 			err = withRemoteLog(ctx, admin, func(log *serverLog) (err error) {
-				q.SnapCount = log.snapCount
-				h, err = log.readHistory(q)
+				result, err = read(log)
 				return err
 			})
 		}
 		if err == nil {
-			return h, nil
+			return result, nil
 		}
 		if !failures.add(ctx, err) {
 			break
 		}
 	}
 	return nil, errors.Join(failures...)
-}
-
-// ExtractFromServers is ExtractSubtree for running servers. Each writes its checkpoints at other times, so it looks for one whose
-// log proves the whole subtree. If there is none, it uses the one that leaves the fewest znodes unproven.
-func ExtractFromServers(ctx context.Context, servers iter.Seq2[*remote.AdminClient, error], q UndoQuery) (best *RecoveredSubtree, err error) {
-	var failures failures
-	for admin, err := range servers {
-		var found *RecoveredSubtree
-		if err == nil {
-			err = withRemoteLog(ctx, admin, func(log *serverLog) (err error) {
-				found, err = log.extractSubtree(q)
-				return err
-			})
-		}
-		if err != nil {
-			if !failures.add(ctx, err) {
-				break
-			}
-			continue
-		}
-		if found.Checkpoint == 0 {
-			return found, nil
-		}
-		if best == nil || len(found.Unproven) < len(best.Unproven) {
-			best = found
-		}
-	}
-	if best == nil {
-		return nil, errors.Join(failures...)
-	}
-	return best, ctx.Err()
 }
 
 // failures are the distinct errors of the servers that were tried.
@@ -84,7 +61,7 @@ func (f *failures) add(ctx context.Context, err error) (goOn bool) {
 	return ctx.Err() == nil && output.CodeOf(err) != output.AuthFailed && output.CodeOf(err) != output.NoAuth
 }
 
-// errCutShort means that a download has not reached its end, for example because the server has trimmed its log meanwhile.
+// errCutShort means that a download has not reached its end, for example because the server was short of disk space.
 var errCutShort = errors.New("the download of the server's log was cut short")
 
 // maxDownloads is the number of times that a download from one server may begin.
@@ -175,9 +152,12 @@ func spool(body io.Reader, file *os.File) (*serverLog, error) {
 const spoolBufferBytes = 256 << 10
 
 func spooledLog(header adminapi.RetainedLog, records, checkpoint *io.SectionReader) *serverLog {
-	l := &serverLog{trimmed: header.Trimmed, committed: header.Committed, snapCount: header.SnapCount}
+	l := &serverLog{trimmed: header.Trimmed, committed: header.Committed}
 	if l.trimmed != 0 {
 		l.start = header.Checkpoint
+	}
+	if header.Unusable != "" {
+		l.unusable = errors.New(header.Unusable)
 	}
 	l.scanFrom = func(first wire.Zxid, each func(*schema.Record) error) error {
 		return eachFrame(records, func(f adminapi.Frame) error {

@@ -41,12 +41,10 @@ func TestResults_AttributeEachChangeToItsOperation(t *testing.T) {
 	}
 }
 
-// TestInfer_RecursiveRemovalCoversDescendants checks that a recursive removal from before the checkpoint is also listed
-// for the descendants of its path.
-func TestInfer_RecursiveRemovalCoversDescendants(t *testing.T) {
-	for path, want := range map[string][]string{"/a/x": {"removeRecursive /a: unknown"}, "/ab": nil} {
-		j := inferrer{Query: Query{Path: path}, node: func(string) *schema.Znode { return nil }}
-		if got := lines(j.infer(&schema.Record{Zxid: 5, Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{Path: "/a"}})); !slices.Equal(got, want) {
+func TestMatchingRequests_RecursiveRemovalCoversDescendants(t *testing.T) {
+	r := &schema.Record{Zxid: 5, Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{Path: "/a"}}
+	for path, want := range map[string][]string{"/a/x": {"removeRecursive /a: "}, "/ab": nil} {
+		if got := lines(Query{Path: path}.matchingRequests(r)); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", path, got, want)
 		}
 	}

@@ -1,14 +1,11 @@
 package history
 
 import (
-	"iter"
-	"maps"
 	"math"
 	"time"
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/internal/data/backup"
-	"troupe/cmd/troupe/internal/data/subtree"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -21,7 +18,7 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 		replay := &backupReplay{logScan: newScan(q), details: d, maxRecords: maxRecords}
 		replay.committed, d.grew = math.MaxInt64, false
 		if replay.history.Gaps, err = store.Replay(replay); err != nil || !d.grew {
-			return replay.history, err
+			return replay.finish(), err
 		}
 		maxRecords = replay.records // what a continuous backup adds meanwhile could need yet another reading
 	}
@@ -62,65 +59,37 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 }
 
 func (l *serverLog) readHistory(q Query) (*History, error) {
-	d := newDetails(q, l.start)
-	if err := l.scan(func(r *schema.Record) error { d.addRecord(r); return nil }); err != nil {
+	tree, err := l.loadTree(newDetails(q, l.start))
+	if err != nil {
 		return nil, err
 	}
 	s := newScan(q)
-	s.tree, s.committed = newCompactTree(d, l.start), l.committed
-	if l.trimmed != 0 {
-		err := l.loadCheckpoint(func(path string, z *schema.Znode) bool { s.tree.load(path, z); return true },
-			func(id wire.SessionID, _ schema.Session) { s.tree.sessions[id] = struct{}{} })
-		if err != nil {
-			return nil, err
-		}
-	}
-	h := s.history
-	h.ReachesFirstTxn, h.ReplayableFrom = l.trimmed == 0, l.start
-	window := newUndoWindow(q.SnapCount)
-	if !l.isSetAside { // no checkpoint will change those files
-		h.undoWindow = window
-	}
-	return h, l.scan(func(r *schema.Record) error {
-		if r.Zxid > h.ReplayableFrom {
-			window.add(r)
-		}
+	s.tree, s.committed = tree, l.committed
+	s.history.ReachesFirstTxn = l.trimmed == 0
+	s.history.UnusableCheckpoint = l.unusable
+	s.hints.isSetAside = l.isSetAside
+	err = l.scan(func(r *schema.Record) error {
 		s.record(r)
 		return nil
 	})
+	return s.finish(), err
 }
 
 // logScan collects the matching changes while it replays a log.
 type logScan struct {
 	Query
-	inferrer  inferrer
 	history   *History
 	tree      *compactTree
 	committed wire.Zxid
 	previous  wire.Zxid // zxid of the preceding record
-	deletions deletions
+	hints     *hintFinder
 }
 
 func newScan(q Query) *logScan {
-	s := &logScan{Query: q, history: &History{Path: q.Path, Changes: []Change{}, hasTimeRange: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
-	s.history.hasZxidRange = q.FromZxid != 0 || q.ToZxid != 0
-	s.deletions.open = make(map[string]*deleteSeries)
-	s.inferrer = inferrer{Query: s.subtreeQuery(), ephemeralsBySession: make(map[wire.SessionID][]string)}
-	s.inferrer.node = func(path string) *schema.Znode { return s.tree.detailed[path] }
-	s.inferrer.names.znodes = func() iter.Seq2[string, *schema.Znode] { return maps.All(s.tree.detailed) }
-	return s
-}
-
-// subtreeQuery returns the query widened to all descendants of its path, whose deletes may belong to a recursive deletion.
-func (s *logScan) subtreeQuery() Query {
-	q := s.Query
-	q.Recursive = true
-	return q
-}
-
-func (s *logScan) node(path string) *schema.Znode {
-	z, _ := s.tree.Lookup(path)
-	return z
+	h := &History{Path: q.Path, Changes: []Change{}}
+	h.hasTimeRange = !q.Since.IsZero() || !q.Until.IsZero()
+	h.hasZxidRange = q.FromZxid != 0 || q.ToZxid != 0
+	return &logScan{Query: q, history: h, hints: newHintFinder(q)}
 }
 
 // record adds a record's matching changes to the history. It applies the record to the tree, unless the checkpoint
@@ -133,39 +102,51 @@ func (s *logScan) record(r *schema.Record) {
 	if s.history.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
 		s.history.Since = time.UnixMilli(r.Time).UTC()
 	}
-	s.history.LastZxid = r.Zxid.String()
 	var found []Change
-	if r.Zxid <= s.tree.applied {
-		found = s.inferrer.infer(r)
+	if r.Zxid > s.tree.applied {
+		found = s.replay(r)
 	} else {
-		txn, out := znode.Evaluate(s.tree, r)
-		found = s.subtreeQuery().matchingChanges(r, &txn, &out)
-		for i := range found {
-			z := s.node(found[i].Path)
-			found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral
-			if found[i].Result == "ok" && s.showsValues(r, found[i].Path) {
-				found[i].Old = valueOf(z)
-			}
-		}
-		s.tree.apply(r, &txn)
-		for i := range found {
-			if found[i].Result == "ok" && s.showsValues(r, found[i].Path) {
-				found[i].New = valueOf(s.node(found[i].Path))
-			}
+		s.hints.addRequested(r, s.previous)
+		if s.hasRecord(r) {
+			found = s.matchingRequests(r)
 		}
 	}
 	for _, c := range found {
-		if !s.history.hasZxidRange { // a range lists writes that are wanted, such as lost ones, and no deletion to undo
-			s.deletions.add(s.Query, &c, s.previous)
-		}
-		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
-		if s.hasRecord(r) && (above || s.hasPath(c.Path)) {
-			s.history.Changes = append(s.history.Changes, c)
+		s.history.Changes = append(s.history.Changes, c)
+	}
+	s.previous = r.Zxid
+}
+
+// replay applies a record to the tree, and returns its matching changes.
+func (s *logScan) replay(r *schema.Record) (found []Change) {
+	txn, out := znode.Evaluate(s.tree, r)
+	s.hints.addEvaluated(r, s.previous, s.tree, &txn)
+	if s.hasRecord(r) {
+		found = s.matchingChanges(r, &txn, &out)
+	}
+	value := func(c *Change) *ZnodeValue {
+		if !s.IncludeValues || c.Result != "ok" {
+			return nil
 		}
+		z, _ := s.tree.Lookup(c.Path)
+		return valueOf(z)
 	}
-	s.previous, s.history.UndoHint = r.Zxid, s.deletions.latest
-	if r.Op == wire.OpCloseSession {
-		delete(s.deletions.open, r.Session.String())
+	for i := range found {
+		found[i].Old = value(&found[i])
 	}
+	s.tree.ApplyTxn(r, &txn, nil)
+	for i := range found {
+		found[i].New = value(&found[i])
+	}
+	return found
+}
+
+// finish returns the history after the last record.
+func (s *logScan) finish() *History {
+	if s.history.FirstZxid != "" {
+		s.history.LastZxid = s.previous.String()
+	}
+	s.hints.addTo(s.history)
+	return s.history
 }

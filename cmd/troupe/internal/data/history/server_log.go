@@ -3,11 +3,9 @@ package history
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
-	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/internal/data/backup"
 	"troupe/persistence"
@@ -17,22 +15,18 @@ import (
 	"troupe/wire/schema"
 )
 
-// maxReadAttempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
-const maxReadAttempts = 8
-
-// serverLog is the WAL of a server, with its last checkpoint.
+// serverLog is the WAL of a server, with the oldest checkpoint that it continues.
 type serverLog struct {
 	scanFrom func(first wire.Zxid, each func(*schema.Record) error) error
 	// scanCheckpoint is like snapshot.Snapshot.Load.
 	scanCheckpoint func(node func(path string, value []byte) error, session func(id int64, value []byte) error) error
-	snapCount      int // 0 unless a running server has told it
 	// start is the zxid after which the log can be replayed: 0 if the log is complete, and otherwise the checkpoint's.
 	start, trimmed, committed wire.Zxid
-	isSetAside                bool        // no server uses the files any more
-	tree                      *znode.Tree // as of start; see loadTree
+	isSetAside                bool  // no server uses the files any more
+	unusable                  error // why an older checkpoint cannot be used; nil if there is none
 }
 
-// withServerLog opens a server's files, and calls use. It tries again if the running server removes a file meanwhile.
+// withServerLog opens a server's files, and calls use. It holds the files meanwhile, so the server may go on trimming its log.
 func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err error) {
 	isSetAside := false
 	if backup.HasServerFiles(dataDir) {
@@ -44,66 +38,22 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
-	// Reading in place takes no space, so the log is copied only after the server's writes have spoiled an attempt.
-	isServerWriting := false
-	failures := make(map[string]bool)
-	for range maxReadAttempts {
-		view, isDetached := unlocked.NewDetachable(), false
-		err = openServerLog(dataDir, dataLogDir, view.Options(), func(log *serverLog) error {
-			if isServerWriting {
-				if err := view.Detach(); err != nil {
-					return err
-				}
-				isDetached = true
-			}
-			log.isSetAside = isSetAside
-			return use(log)
-		})
-		err = errors.Join(err, view.Close())
-		looksDamaged := errors.Is(err, persistence.ErrDamaged) || errors.Is(err, fs.ErrNotExist)
-		if !looksDamaged || isDetached {
-			return err
-		}
-		isServerWriting = view.HasServerWritten()
-		failures[err.Error()] = true
-	}
-	// Damage can prevent the opening, and so the copy. It fails every attempt alike, but the server removes a file only once.
-	if isServerWriting && len(failures) > 1 {
-		return errLogChangesTooFast
-	}
-	return err
-}
-
-var errLogChangesTooFast = errors.New("the server changes its files faster than they can be opened: try again, or read a backup")
-
-func openServerLog(dataDir, dataLogDir string, o persistence.Options, use func(*serverLog) error) (err error) {
-	standing, err := persistence.InspectDataDirs(dataDir, dataLogDir, o)
+	log, err := unlocked.OpenRetainedLog(dataDir, dataLogDir)
 	if err != nil {
 		return err
 	}
-	if !standing.HasData {
-		return fmt.Errorf("there is no server data in %s", dataDir)
-	}
-	state, log, _, err := persistence.Open(dataDir, dataLogDir, o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
-	l := &serverLog{scanCheckpoint: state.Load, trimmed: log.TrimmedZxid(), committed: log.CommittedZxid()}
-	if log.ClusterID() == "" {
-		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
-	}
-	checkpoint, _ := state.ZxidAndDigest()
-	if err := log.CheckSnapshotZxid(checkpoint); err != nil {
-		return err
-	}
-	if l.trimmed != 0 {
-		l.start = checkpoint
-	}
-	l.scanFrom = func(first wire.Zxid, each func(*schema.Record) error) error {
-		return log.Scan(first, func(e schema.Entry) error { return decodeEntry(e, each) })
-	}
-	return use(l)
+	defer func() { err = errors.Join(err, log.Close()) }()
+	return use(&serverLog{
+		scanFrom: func(first wire.Zxid, each func(*schema.Record) error) error {
+			return log.Scan(first, func(e schema.Entry) error { return decodeEntry(e, each) })
+		},
+		scanCheckpoint: log.Load,
+		start:          log.Start.Zxid,
+		trimmed:        log.Trimmed,
+		committed:      log.Committed,
+		isSetAside:     isSetAside,
+		unusable:       log.Unusable,
+	})
 }
 
 func (l *serverLog) scan(each func(*schema.Record) error) error { return l.scanFrom(0, each) }
@@ -117,24 +67,25 @@ func decodeEntry(e schema.Entry, use func(*schema.Record) error) error {
 	return use(r)
 }
 
-// loadCheckpoint passes on the checkpoint's znodes, parents first, and its sessions. A znode is valid only during the call of
-// addZnode, which returns false if the parent is missing.
-func (l *serverLog) loadCheckpoint(addZnode func(string, *schema.Znode) bool, addSession func(wire.SessionID, schema.Session)) error {
+// loadTree returns the tree as of l.start, with what the later records read, and with what d has selected already.
+func (l *serverLog) loadTree(d *details) (*compactTree, error) {
+	if err := l.scanFrom(l.start+1, func(r *schema.Record) error { d.addRecord(r); return nil }); err != nil {
+		return nil, err
+	}
+	tree := newCompactTree(d, l.start)
+	if l.trimmed == 0 {
+		return tree, nil
+	}
 	var z schema.Znode
-	return l.scanCheckpoint(func(path string, value []byte) error {
-		err := z.Unpack(value)
-		if err == nil && !addZnode(path, &z) {
-			err = errors.New("the znode's parent is missing from the checkpoint")
-		}
-		if err != nil {
+	return tree, l.scanCheckpoint(func(path string, value []byte) error {
+		if err := z.Unpack(value); err != nil {
 			return fmt.Errorf("%w: cannot load the znode %q from the checkpoint: %w", persistence.ErrDamaged, path, err)
 		}
+		tree.load(path, &z)
 		return nil
 	}, func(id int64, value []byte) error {
-		s, err := schema.UnpackSession(value)
-		if err == nil {
-			addSession(wire.SessionID(id), *s)
-		}
+		tree.sessions[wire.SessionID(id)] = struct{}{}
+		_, err := schema.UnpackSession(value)
 		return err
 	})
 }

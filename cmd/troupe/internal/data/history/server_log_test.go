@@ -124,16 +124,3 @@ func TestWithServerLog_ReportsAMissingTableOfAServerThatWrites(t *testing.T) {
 		t.Errorf("error = %v, want ErrDamaged", err)
 	}
 }
-
-func TestWithServerLog_TriesAgainIfAFileHasDisappeared(t *testing.T) {
-	s, attempts := newRunningServer(t), 0
-	err := withServerLog(s.dir, s.dir, func(*serverLog) error {
-		if attempts++; attempts == 1 {
-			return os.ErrNotExist
-		}
-		return nil
-	})
-	if err != nil || attempts != 2 {
-		t.Errorf("got %v after %d attempts, want success after 2", err, attempts)
-	}
-}

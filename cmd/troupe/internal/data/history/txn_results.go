@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/security/authn"
+	"troupe/cmd/troupe/internal/data/subtree"
 	"troupe/wire"
 	"troupe/wire/schema"
 	"troupe/wire/treeedit"
@@ -137,4 +138,39 @@ func changedPath(req wire.Request) (path string, changes bool) {
 		return wire.PathOf(req), true
 	}
 	return "", false
+}
+
+// requestedPath is changedPath, also for the server's own removal of a container or TTL znode.
+func requestedPath(req wire.Request) (path string, changes bool) {
+	if reap, is := req.(*wire.DeleteContainer); is {
+		return reap.Path, true
+	}
+	return changedPath(req)
+}
+
+// unknownSequence stands for the number in the name of a sequential znode whose create cannot be replayed.
+const unknownSequence = "??????????"
+
+// matchingRequests lists the operations of a record that cannot be replayed, without results. A recursive removal is listed
+// for the descendants of its path too.
+func (q Query) matchingRequests(r *schema.Record) (list []Change) {
+	for _, op := range operations(r) {
+		path, changes := requestedPath(op)
+		create, creates := op.(*wire.Create)
+		isUnnamed := creates && create.Mode.Sequential()
+		if isUnnamed {
+			path += unknownSequence
+		}
+		_, isRecursive := op.(*wire.RemoveRecursive)
+		if matches := q.hasPath(path) || isRecursive && subtree.IsWithin(q.Path, path); !changes || !matches {
+			continue
+		}
+		c := changeOf(r, nameInRequest(r.Request, op), path, "")
+		c.isUnnamed = isUnnamed
+		if q.IncludeValues {
+			c.Requested = requestedBy(op)
+		}
+		list = append(list, c)
+	}
+	return list
 }

@@ -1,64 +1,237 @@
 package history
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 
+	"troupe/actors/data/tree/znode"
+	"troupe/cmd/troupe/internal/data/backup"
 	"troupe/cmd/troupe/internal/data/subtree"
 	"troupe/wire"
+	"troupe/wire/schema"
+	"troupe/wire/treeedit"
 )
 
-// UndoHint describes how to restore the latest deletion that a query has found: the subtree, and the zxid to restore it
-// from.
+// UndoHint describes a change that 'troupe restore --undo' can revert.
 type UndoHint struct {
-	Path string `json:"path"` // the deepest common ancestor of the deleted znodes
-	Zxid string `json:"zxid"` // zxid of the last transaction before the first delete
-	// Command restores the subtree. The caller sets it.
+	Path   string `json:"path"`   // the deepest common ancestor of the znodes that the change has touched
+	Zxid   string `json:"zxid"`   // zxid of the last transaction before the change
+	Change string `json:"change"` // the value for --undo
+	// Command prints the plan of the undo. The caller sets it.
 	Command string `json:"command"`
+	// NeedsBackup means that the log cannot replay the change.
+	NeedsBackup bool `json:"-"`
 
-	zxid wire.Zxid
+	change     backup.ChangeRange
+	before     wire.Zxid
+	session    wire.SessionID // of the last request
+	isDeletion bool           // the change only deletes
+	lacksStart bool           // the change began before the log
+	isEnded    bool           // the marker of its end is logged
+}
+
+// write is a request that has written persistent znodes or, if it cannot be replayed, that has asked to.
+type write struct {
+	*schema.Record
+	before     wire.Zxid // zxid of the preceding transaction
+	paths      []string
+	isDeletion bool
+	isReplayed bool
+}
+
+// extend adds a request to the change.
+func (h *UndoHint) extend(w *write) {
+	if h.change.First == 0 {
+		h.change.First, h.before, h.isDeletion = w.Zxid, w.before, true
+	}
+	h.change.Last, h.session = w.Zxid, w.Session
+	h.isDeletion = h.isDeletion && w.isDeletion
+	h.NeedsBackup = h.NeedsBackup || !w.isReplayed
+	for _, path := range w.paths {
+		for h.Path = cmp.Or(h.Path, path); !subtree.IsWithin(path, h.Path); {
+			h.Path, _ = wire.SplitPath(h.Path)
+		}
+	}
 }
 
 // maxDeleteGap is the longest time between two deletes of a session that count as one recursive deletion.
 const maxDeleteGap = time.Minute
 
-// deleteSeries is a series of deletes by one session. Clients delete a subtree leaf by leaf, so it must be restored from
-// before the first delete of the series, not from before the delete of its root.
+// deleteSeries are the latest deletes of a session. Clients delete a subtree leaf by leaf, so its undo must begin at the first
+// delete of the series, not at the delete of its root.
 type deleteSeries struct {
-	UndoHint
-	last time.Time
+	// within has the deletes at or below each of hintFinder.roots, since the session's last other write there.
+	within     []UndoHint
+	lastMillis int64
+	offered    *UndoHint // the latest hint that the series has given
 }
 
-// deletions groups deletes into series, to find the latest deletion that a query can offer to undo.
-type deletions struct {
-	open                map[string]*deleteSeries // the unfinished series of deletes of each session
-	latest              *UndoHint
-	includesQueriedPath bool // the latest deletion includes the queried path itself, not only descendants
+// hintFinder groups a log's requests into changes, and finds the latest change that a query lists. A change is what a
+// session does between two treeedit.ChangeMarkers, or else a deleteSeries, or else one request.
+type hintFinder struct {
+	Query
+	isSetAside bool                         // the ensemble does not continue this log
+	roots      []string                     // the query's path, and then its ancestors
+	marked     map[wire.SessionID]*UndoHint // each session's latest marked change, which another session may continue
+	series     map[wire.SessionID]*deleteSeries
+	paths      []string // a buffer for write.paths
+
+	latest, latestDeletion *UndoHint
 }
 
-// add records a change at or below the query's path. before is the zxid of the preceding transaction.
-func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
-	operation := strings.TrimPrefix(c.Operation, "multi ")
-	if c.Result != "ok" && c.Result != ResultUnknown || c.ephemeral || before == 0 {
+func newHintFinder(q Query) *hintFinder {
+	f := &hintFinder{Query: q, roots: []string{q.Path}, marked: map[wire.SessionID]*UndoHint{}, series: map[wire.SessionID]*deleteSeries{}}
+	for up, _ := wire.SplitPath(q.Path); len(up) > 1; up, _ = wire.SplitPath(up) {
+		f.roots = append(f.roots, up)
+	}
+	return f
+}
+
+// addEvaluated takes a record that the tree does not have yet.
+func (f *hintFinder) addEvaluated(r *schema.Record, before wire.Zxid, tree znode.View, txn *znode.Txn) {
+	w := write{Record: r, before: before, paths: f.paths[:0], isDeletion: true, isReplayed: true}
+	for i := range txn.Changes {
+		if c := &txn.Changes[i]; c.Node.Kind != wire.Ephemeral && backup.TouchesContent(tree, c) {
+			w.paths = append(w.paths, c.Path)
+			w.isDeletion = w.isDeletion && c.Kind == znode.ChangeDelete
+		}
+	}
+	f.add(&w)
+}
+
+// addRequested takes a record that cannot be replayed. Whatever its result, an undo of it needs a backup.
+func (f *hintFinder) addRequested(r *schema.Record, before wire.Zxid) {
+	w := write{Record: r, before: before, paths: f.paths[:0], isDeletion: true}
+	for _, op := range operations(r) {
+		path, changes := changedPath(op)
+		create, creates := op.(*wire.Create)
+		_, raises := op.(*wire.RaiseVersions)
+		if !changes || raises || !strings.HasPrefix(path, "/") || subtree.IsSystemPath(path) || creates && create.Mode.Ephemeral() {
+			continue
+		}
+		if creates && create.Mode.Sequential() {
+			path, _ = wire.SplitPath(path + unknownSequence)
+		}
+		w.paths = append(w.paths, path)
+		w.isDeletion = w.isDeletion && (op.Op() == wire.OpDelete || isOptionalRemove(op))
+	}
+	f.add(&w)
+}
+
+func (f *hintFinder) add(w *write) {
+	f.paths = w.paths
+	if m, isMarker := treeedit.ParseChangeMarker(w.Request); isMarker {
+		f.addMarker(w.Session, m)
+	}
+	if w.Op == wire.OpCloseSession {
+		delete(f.series, w.Session)
+	}
+	if len(w.paths) == 0 || w.Session == 0 {
 		return
 	}
-	if operation != wire.OpDelete.String() && operation != wire.OpTryRemove.String() && operation != wire.OpRemoveRecursive.String() {
-		delete(d.open, c.Session) // any other write of the session ends its series of deletes
+	isListed := f.hasRecord(w.Record) && slices.ContainsFunc(w.paths, f.hasPath)
+	change := f.marked[w.Session]
+	if change == nil || change.isEnded {
+		f.addUnmarked(w, isListed)
 		return
 	}
-	one := d.open[c.Session]
-	if one == nil || c.Time.Sub(one.last) > maxDeleteGap {
-		one = &deleteSeries{UndoHint: UndoHint{Path: c.Path, Zxid: before.String(), zxid: before}}
-		d.open[c.Session] = one
+	if change.extend(w); isListed {
+		f.offer(change)
 	}
-	for one.last = c.Time; !subtree.IsWithin(c.Path, one.Path); {
-		one.Path, _ = wire.SplitPath(one.Path)
+}
+
+func (f *hintFinder) addMarker(session wire.SessionID, m treeedit.ChangeMarker) {
+	delete(f.series, session)
+	switch change := f.marked[session]; {
+	case m.IsEnd && change == nil:
+		if f.latest != nil && f.latest.session == session {
+			f.latest.lacksStart = true
+		}
+	case m.IsEnd:
+		change.isEnded = true
+	case m.Continues == 0:
+		f.marked[session] = new(UndoHint)
+	default:
+		f.marked[session] = cmp.Or(f.marked[m.Continues], &UndoHint{lacksStart: true})
 	}
-	if whole := subtree.IsWithin(q.Path, c.Path); q.hasTime(c.Time) && (whole || q.Recursive && !d.includesQueriedPath) {
-		undo := one.UndoHint
-		d.latest, d.includesQueriedPath = &undo, whole
+}
+
+func (f *hintFinder) addUnmarked(w *write, isListed bool) {
+	s := f.series[w.Session]
+	if w.isDeletion && w.Zxid >= f.FromZxid {
+		if s == nil || w.Time-s.lastMillis > maxDeleteGap.Milliseconds() {
+			s = &deleteSeries{within: make([]UndoHint, len(f.roots))}
+			f.series[w.Session] = s
+		}
+		f.addDeletion(s, w, isListed)
+		return
 	}
-	if subtree.IsWithin(q.Path, c.Path) {
-		delete(d.open, c.Session) // the queried znode is gone, so any later delete concerns a recreated znode and starts a new series
+	for i := 0; s != nil && i < len(f.roots); i++ {
+		if w.isWithin(f.roots[i]) {
+			s.within[i] = UndoHint{}
+		}
+	}
+	if isListed {
+		change := new(UndoHint)
+		change.extend(w)
+		f.offer(change)
+	}
+}
+
+func (w *write) isWithin(root string) bool {
+	return slices.ContainsFunc(w.paths, func(path string) bool { return subtree.IsWithin(path, root) })
+}
+
+// addDeletion offers a series once it deletes a listed znode. If the series goes on to delete an ancestor, the hint grows to
+// that whole subtree: a znode cannot come back without its parent.
+func (f *hintFinder) addDeletion(s *deleteSeries, w *write, isListed bool) {
+	s.lastMillis = w.Time
+	top := -1 // the index of the highest root that the request deletes
+	for i, root := range f.roots {
+		if w.isWithin(root) {
+			s.within[i].extend(w)
+		}
+		if slices.Contains(w.paths, root) {
+			top = i
+		}
+	}
+	switch {
+	case isListed:
+		s.offered = new(s.within[max(top, 0)])
+		f.offer(s.offered)
+	case top >= 0 && s.offered != nil && s.within[top].change.Has(s.offered.change.Last):
+		*s.offered = s.within[top]
+	}
+	clear(s.within[:top+1]) // these znodes are gone, so any later delete concerns new ones
+}
+
+func (f *hintFinder) offer(change *UndoHint) {
+	if change.isDeletion {
+		f.latestDeletion = change
+	}
+	f.latest = change
+}
+
+// addTo completes a history with the hints.
+func (f *hintFinder) addTo(h *History) {
+	hint := f.latest
+	if f.isSetAside {
+		// Its writes are not the ensemble's, but it may have a znode as it was before a deletion. A range lists lost
+		// writes, which are wanted.
+		if hint = f.latestDeletion; h.hasZxidRange {
+			return
+		}
+	}
+	if d := f.latestDeletion; d != nil && d != hint && d.isDeletion {
+		h.earlierDeletion = d
+	}
+	if hint == nil {
+		return
+	}
+	if h.lacksChangeStart = hint.lacksStart; !hint.lacksStart {
+		hint.Zxid, hint.Change = hint.before.String(), hint.change.String()
+		h.UndoHint = hint
 	}
 }

@@ -34,6 +34,7 @@ type applier struct {
 	operator         wire.ID
 	result           Result
 	hasWritten       bool
+	marks            changeMarks
 	stopsAtConflict  bool            // the request that is being sent is the whole plan, and Options.AllOrNothing is set
 	deletedParents   map[string]bool // paths below which nothing can be created, because a client has deleted them
 	conflicts        map[string]bool
@@ -51,6 +52,7 @@ func (p *Plan) Apply(ctx context.Context) (Result, error) {
 	}
 	a := &applier{Plan: p, deletedParents: make(map[string]bool), conflicts: make(map[string]bool), withTemporaryACL: table[planStep, *planStep]{spool: p.spool}}
 	err := a.run(ctx)
+	a.endChange(ctx)
 	a.result.Conflicts = slices.SortedFunc(maps.Keys(a.conflicts), ComparePaths)
 	return a.result, err
 }
@@ -310,6 +312,9 @@ func (a *applier) multi(batch []*planStep) (ops []wire.Request, of []*planStep, 
 // send sends a batch as one request, and then any data that are too large for a multi. If the server's reply identifies
 // the step that it has refused, send returns that step.
 func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep, err error) {
+	if err := a.beginChange(ctx, batch[0].Path); err != nil {
+		return nil, err
+	}
 	ops, of, after := a.multi(batch)
 	switch {
 	case len(ops) == 0:

@@ -41,6 +41,8 @@ type Node struct {
 	Line           int // the line in the export file, for errors; 0 if the node is not from a file
 	// IsBareDirectory means that the source says nothing about the data. Those of an existing znode stay, unless Options.Prune is set.
 	IsBareDirectory bool
+	// Reversal is nil unless the node is part of an undo. Only planning reads it.
+	Reversal *Reversal
 
 	isFile      bool
 	inheritsACL bool // the source has no ACL, so ACL is empty, or planning has derived it from the parent's

@@ -160,6 +160,7 @@ type parent struct {
 	// names of the live children that planning has not yet passed.
 	prunes    bool
 	unmatched []string
+	created   *createdZnode // nil unless an undo is to delete the znode
 }
 
 // parentAt returns the parent for a znode that exists.
@@ -345,7 +346,7 @@ func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	detail, approved := strings.Join(what, ", "), p.approved
 	switch {
 	case detail == "":
-	case p.opts.KeepExisting, !p.opts.Overwrite && !approved.Create:
+	case p.opts.KeepExisting, !p.opts.Overwrite && !approved.Create && n.Reversal == nil:
 		p.noteWithDiff(n, DiffersButKept, detail, live.data, n.Data)
 	case p.opts.History.Fork != nil && (p.isProtected(n, live, dataDiffer) || aclDiffers && live.stat.Aversion != p.opts.History.ACLVersions[n.Path]):
 		p.note(n, Conflict, "a later write has changed it too")

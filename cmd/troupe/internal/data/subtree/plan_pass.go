@@ -154,10 +154,13 @@ func (p *planPass) compareNode(ctx context.Context, n *Node, live *state) error 
 	p.inferCounter(n)
 	p.HasCounters = p.HasCounters || max(n.NextSequence, n.Version, n.Aversion) > 0
 	p.seekApproved(n.Path)
-	if err := p.inheritACL(ctx, n, live, up); err != nil {
+	plan := p.add
+	if n.Reversal != nil {
+		plan = p.planUndo
+	} else if err := p.inheritACL(ctx, n, live, up); err != nil {
 		return err
 	}
-	self := p.add(n, live, up)
+	self := plan(n, live, up)
 	if err := p.matchChildren(n, live, self, up); err != nil {
 		return err
 	}
@@ -171,6 +174,9 @@ func (p *planPass) leaveSubtree() error {
 	done := p.ancestors[len(p.ancestors)-1]
 	p.ancestors = p.ancestors[:len(p.ancestors)-1]
 	p.passUnwanted(done, "")
+	if done.created != nil { // the root is never among these
+		p.planCreated(done.created, p.ancestors[len(p.ancestors)-1])
+	}
 	if done.step != nil {
 		p.writes.add(done.step)
 		p.needsStaging = p.needsStaging || done.step.staged()

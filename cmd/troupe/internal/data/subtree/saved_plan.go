@@ -40,9 +40,10 @@ type Origin struct {
 	Zxid        wire.Zxid `json:"zxid"`
 	Time        time.Time `json:"time"`
 	Timeline    int       `json:"timeline,omitempty"`   // 0 if the source is a server's log
-	Checkpoint  wire.Zxid `json:"checkpoint,omitempty"` // the server's checkpoint, if that was after Zxid
+	Checkpoint  wire.Zxid `json:"checkpoint,omitempty"` // unused, but part of the checksum of plans that release 0.14.0 has saved
 	ClusterID   string    `json:"cluster_id,omitempty"` // of the ensemble that the plan was made for; "" if unknown
 	Unrestored  int       `json:"unrestored,omitempty"` // the number of znodes that the source lacks
+	Undo        string    `json:"undo,omitempty"`       // the zxids of the change that the plan undoes
 }
 
 // Save returns the plan's record, without its data.
@@ -61,6 +62,7 @@ type savedNode struct {
 	NextSequence   int32         `json:"sequence,omitempty"`
 	Czxid          wire.Zxid     `json:"czxid,omitempty"`
 	IsAboveSubtree bool          `json:"ancestor,omitempty"`
+	Reversal       *Reversal     `json:"undo,omitempty"`
 }
 
 type savedACL struct {
@@ -120,7 +122,8 @@ func (s *SavedPlan) writeFields(w io.Writer) (checksum string, err error) {
 	prefix = `],"znodes":[`
 	for _, n := range s.Nodes {
 		saved := savedNode{Path: exactString(n.Path), Data: n.Data, Kind: n.Kind, TTL: n.TTL,
-			Version: n.Version, Aversion: n.Aversion, NextSequence: n.NextSequence, Czxid: n.Czxid, IsAboveSubtree: n.IsAboveSubtree}
+			Version: n.Version, Aversion: n.Aversion, NextSequence: n.NextSequence, Czxid: n.Czxid, IsAboveSubtree: n.IsAboveSubtree,
+			Reversal: n.Reversal}
 		for _, a := range n.ACL {
 			saved.ACL = append(saved.ACL, savedACL{exactString(a.ID.Scheme), exactString(a.ID.ID), a.Perms})
 		}
@@ -201,7 +204,8 @@ func (s *SavedPlan) decodeNode(d *json.Decoder) error {
 		return err
 	}
 	n := Node{Path: string(saved.Path), Data: saved.Data, Kind: saved.Kind, TTL: saved.TTL,
-		Version: saved.Version, Aversion: saved.Aversion, NextSequence: saved.NextSequence, Czxid: saved.Czxid, IsAboveSubtree: saved.IsAboveSubtree}
+		Version: saved.Version, Aversion: saved.Aversion, NextSequence: saved.NextSequence, Czxid: saved.Czxid, IsAboveSubtree: saved.IsAboveSubtree,
+		Reversal: saved.Reversal}
 	for _, a := range saved.ACL {
 		n.ACL = append(n.ACL, wire.ACL{Perms: a.Perms, ID: wire.ID{Scheme: string(a.Scheme), ID: string(a.ID)}})
 	}
