@@ -129,7 +129,7 @@ func (p *procedure) planUndo(machine int, timeline string, source ...string) (pl
 		suggested[i] = p.BackupDir()
 	}
 	plan, err = p.RunOnTerminal(p.ctx, machine, append([]string{p.SuperAuth()}, suggested...)...)
-	if checkpointCameFirst := errors.Is(err, operator.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); checkpointCameFirst {
+	if logWasTrimmed := errors.Is(err, operator.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); logWasTrimmed {
 		return p.planUndo(machine, timeline, "--data", p.BackupDir(), timeline)
 	}
 	return plan, blameAdvice(err)

@@ -55,7 +55,7 @@ func newCompare() *cobra.Command {
 			o.OpenBackup = func(location string) (*backup.Store, error) {
 				return store.Open(cmd.Context(), location, cmd.ErrOrStderr())
 			}
-			defer tuneGC(cmd.Context(), true)()
+			defer tuneGC(cmd.Context())()
 			result, err := compare.Trees(cmd.Context(), [2]string(args), o)
 			switch {
 			case err != nil:

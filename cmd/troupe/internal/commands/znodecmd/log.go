@@ -197,7 +197,9 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFl
 }
 
 func readHistory(cmd *cobra.Command, t *target.Target, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
-	defer tuneGC(cmd.Context(), false)()
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	go limitGarbage(ctx)
 	if len(dirs) == 0 {
 		return history.ReadServers(cmd.Context(), t.EachAdmin(cmd.Context()), q)
 	}
