@@ -25,9 +25,6 @@ import (
 // Before link version 5, there are no announcements and chunks. The message is copied into fragments.
 const minVersionForChunks = 5
 
-// chunk is a piece of an announced message, as the remote delivers it.
-type chunk []byte
-
 // sendAnnounced sends a large message by reference.
 func (p *peerConn) sendAnnounced(m peermsg.Parts) {
 	p.frameLocked(p.next(kindAnnouncement), binary.AppendUvarint(nil, uint64(m.Len())))

@@ -67,6 +67,8 @@ type (
 	// frame is a frame received from a peer. It aliases the buffer of the batch that carried it, and the
 	// message's sender is the inbound stream.
 	frame []byte
+	// chunk is a piece of an announced message: see large_messages.go. Its sender is the inbound stream too.
+	chunk []byte
 )
 
 // Messages that the link sends to itself.
