@@ -43,7 +43,7 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("accepted an invalid tickTime or session timeouts: %+v", c)
 		case c.MaxSessionTimeout > (1<<31-1)*time.Millisecond:
 			t.Errorf("accepted the session timeout %v, which overflows the protocol's 32 bits", c.MaxSessionTimeout)
-		case c.MaxClientCnxns < 0 || c.MaxCnxns < 0 || c.GlobalOutstandingLimit < 1 || c.JuteMaxBuffer < 1 || c.SnapCount < 2:
+		case c.MaxClientCnxns < 0 || c.MaxCnxns < 0 || c.GlobalOutstandingLimit < 1 || c.JuteMaxBuffer < 1 || c.SnapCount < 0 || c.SnapCount == 1:
 			t.Errorf("accepted invalid limits: %+v", c)
 		case len(c.Servers) > 0 && len(c.Voters()) == 0:
 			t.Errorf("accepted a membership without voters: %+v", c.Servers)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -116,7 +117,7 @@ func (c Config) keeperConf() []string {
 		"four_letter_word_allow_list="+strings.Join(strings.Fields(c.Keeper.AllowList), " "),
 		fmt.Sprint("min_session_timeout_ms=", c.MinSessionTimeout.Milliseconds()),
 		fmt.Sprint("session_timeout_ms=", c.MaxSessionTimeout.Milliseconds()),
-		fmt.Sprint("snapshot_distance=", c.SnapCount),
+		fmt.Sprint("snapshot_distance=", cmp.Or(c.SnapCount, keeperSnapshotDistance)),
 		fmt.Sprint("max_request_size=", c.JuteMaxBuffer),
 		fmt.Sprint("quorum_reads=", c.LinearizableReads),
 		fmt.Sprint("force_sync=", c.ForceSync),
@@ -126,3 +127,6 @@ func (c Config) keeperConf() []string {
 		"log_storage_path="+c.DataLogDir,
 		"snapshot_storage_path="+c.DataDir)
 }
+
+// keeperSnapshotDistance is ClickHouse Keeper's default, which is reported while the cost of a checkpoint decides.
+const keeperSnapshotDistance = 100_000

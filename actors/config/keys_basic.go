@@ -92,7 +92,7 @@ func diskKeys(c *Config) []Key {
 	return []Key{
 		supportedKey("forceSync", "yes", "whether writes are fsynced before they are acknowledged; with no, a power failure can lose acknowledged writes",
 			boolRule(&c.ForceSync)),
-		supportedKey("snapCount", "100000", "the number of transactions between checkpoints, which update the snapshot on disk",
+		supportedKey("snapCount", "", "the number of transactions between checkpoints, which update the snapshot on disk; by default, their cost decides",
 			intRule(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
 		supportedKey("autoRepair.enabled", "true",
 			"whether a server repairs corrupt data files automatically: from its memory, from the files that it can still read, or from a healthy quorum. "+

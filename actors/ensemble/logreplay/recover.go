@@ -26,8 +26,7 @@ type Data struct {
 	*persistence.Store // the open snapshot and log
 	Tree               *znode.Tree
 	CheckpointZxid     wire.Zxid              // the last record in the checkpoint
-	Replayed           int                    // number of records replayed after the checkpoint
-	Backlog            checkpoint.Backlog     // the size of those records
+	Replayed           checkpoint.Replay      // the records replayed after the checkpoint
 	Took               time.Duration          // time for the whole recovery
 	ReplayTook         time.Duration          // time for replaying the log
 	ContainerAgeBase   int64                  // earliest time from which never-used containers age, in Unix ms
@@ -63,8 +62,7 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	r.Replayed, err = r.loadAndReplay()
-	if err != nil {
+	if err := r.loadAndReplay(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	traces := startup.ImportTraces{MarkerZxid: r.CutoverZxid, RecordedZxid: info.ImportedZxid, CheckpointZxid: r.CheckpointZxid, Tree: r.Tree}
@@ -77,23 +75,23 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	if found.DroppedBytes > 0 {
 		e = event.WALTailDropped.Emit(events, log).Stringer("tail", found.Tail).Int64("dropped_bytes", found.DroppedBytes)
 	}
-	e.Stringer("zxid", r.Tree.AppliedZxid()).Stringer("checkpoint", r.CheckpointZxid).Int("replayed", r.Replayed).Int("uncommitted", len(r.Uncommitted)).
+	e.Stringer("zxid", r.Tree.AppliedZxid()).Stringer("checkpoint", r.CheckpointZxid).Int("replayed", r.Replayed.Records).Int("uncommitted", len(r.Uncommitted)).
 		Int("znodes", r.Tree.Counts().Nodes).Int("sessions", r.Tree.Counts().Sessions).
 		Dur("took_ms", r.Took).Msg("state recovered")
 	return r, nil
 }
 
 // loadAndReplay loads the checkpoint and replays the log.
-func (d *Data) loadAndReplay() (replayed int, err error) {
+func (d *Data) loadAndReplay() error {
 	zxid, _ := d.Snapshot().ZxidAndDigest()
 	if err := cmp.Or(d.checkPairID(), d.Log().CheckSnapshotZxid(zxid)); err != nil {
-		return 0, err
+		return err
 	}
 	if err := d.loadCheckpoint(); err != nil {
-		return 0, err
+		return err
 	}
 	if err := d.checkLastWrite(); err != nil {
-		return 0, err
+		return err
 	}
 	started := time.Now()
 	defer func() { d.ReplayTook = time.Since(started) }()
@@ -101,10 +99,10 @@ func (d *Data) loadAndReplay() (replayed int, err error) {
 }
 
 // replay applies the records after the checkpoint, and collects those that are not known to be committed.
-func (d *Data) replay() (n int, err error) {
+func (d *Data) replay() error {
 	var events []znode.Event
 	committed := d.Log().CommittedZxid()
-	err = pipeline(d.read, func(e *decodedEntry) error {
+	return pipeline(d.read, func(e *decodedEntry) error {
 		if apache.IsCutoverMarker(e.record) {
 			d.CutoverZxid = e.Zxid
 		}
@@ -114,11 +112,9 @@ func (d *Data) replay() (n int, err error) {
 		}
 		txn, _ := znode.Evaluate(d.Tree, e.record)
 		events = d.Tree.ApplyTxn(e.record, &txn, events[:0])
-		d.Backlog.Add(e.record)
-		n++
+		d.Replayed.Add(e.record)
 		return nil
 	})
-	return n, err
 }
 
 // decodedEntry is a log entry with its decoded record, ready to be replayed during recovery.

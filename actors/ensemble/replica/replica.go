@@ -209,7 +209,7 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 	// Read the tree now, because only the tree actor may access it once that is spawned.
 	r.observeTree(m.Tree)
 	r.o.State.AppliedZxid.Store(uint64(m.Tree.AppliedZxid()))
-	r.o.Metrics.Disk.ObserveRecovery(m.Took, m.ReplayTook, m.Replayed)
+	r.o.Metrics.Disk.ObserveRecovery(m.Took, m.ReplayTook, m.Replayed.Records)
 	cfg := r.o.Config
 	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(logreplay.NewRetainingLog(m), r.busy) })
 	saver := r.child(c, "checkpoint", func() actor.Actor {
@@ -221,8 +221,7 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 			onGuessable = func(n int) { r.o.State.GuessableSessions.Store(int64(n)) }
 		}
 		t := tree.New(tree.Options{
-			Tree: m.Tree, UncheckpointedRecords: m.Replayed, Backlog: m.Backlog, CheckpointWriter: saver,
-			CheckpointRecords: min(cfg.SnapCount, checkpoint.MaxRecords), CheckpointBytes: checkpoint.MaxBytes, CheckpointNodes: checkpoint.MaxNodes,
+			Tree: m.Tree, Replayed: m.Replayed, CheckpointWriter: saver, SnapCount: cfg.SnapCount,
 			ApacheDigest: r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, Events: r.o.Events, OnApplied: r.onAppliedFunc(m),
 			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
 			ConfigFilter: cfg.ConfigZnodeFilter(), Expiries: r.o.Metrics.Expiries, OnGuessableSessions: onGuessable,

@@ -86,6 +86,8 @@ func (t *Tree) applyChange(c *Change, events []Event) []Event {
 			t.ttlCreated++
 		}
 		t.markDirty(t.insert(c.Path, c.Node), c.Path)
+		t.dirty.stats.CreatedOrDeleted++
+		t.dirty.stats.ChangedBytes += int64(len(c.Node.Data))
 		events = append(events, Event{wire.EventNodeCreated, c.Path, c.Node.ACL, len(c.Node.Data)}, t.childrenChanged(c.Path))
 	case ChangeDelete:
 		if c.Node.Kind == wire.TTL {
@@ -104,7 +106,10 @@ func (t *Tree) childrenChanged(path string) Event {
 
 // replace changes a node's value, and updates the tree's size and digest.
 func (t *Tree) replace(n slab.NodeID, path string, z *schema.Znode) {
-	t.dataBytes += int64(len(z.Data) - len(t.nodes.Data(n)))
+	growth := int64(len(z.Data) - len(t.nodes.Data(n)))
+	t.dataBytes += growth
+	t.dirty.stats.Bytes += growth
+	t.dirty.stats.ChangedBytes += int64(len(z.Data))
 	digest := Digest(path, z)
 	t.digest += digest - t.nodes.Digest(n)
 	t.nodes.Replace(n, z, digest)
@@ -132,6 +137,8 @@ func (t *Tree) remove(path string) {
 		panic("znode: " + path + " is removed with children")
 	}
 	t.markDirty(n, path)
+	t.dirty.stats.CreatedOrDeleted++
+	t.dirty.stats.Bytes -= int64(len(t.nodes.Data(n)))
 	t.digest -= t.nodes.Digest(n)
 	t.count(path, t.value(n), -1)
 	t.nodes.Remove(n)

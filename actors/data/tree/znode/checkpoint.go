@@ -20,6 +20,16 @@ type dirtySet struct {
 	sessions, pendingSes map[wire.SessionID]struct{}
 	snapshotInProgress   *Snapshot
 	values               []capturedNode // the values captured so far for the snapshot in progress
+	stats                DirtyStats     // without Nodes and Sessions, which are the lengths of the lists
+}
+
+// DirtyStats measure what has changed since the last snapshot began.
+type DirtyStats struct {
+	Nodes, Sessions  int   // how many the next snapshot has to capture
+	Bytes            int64 // the paths and data of those znodes
+	Changes          int   // every creation, update and deletion of a znode
+	ChangedBytes     int64 // the data of the znodes after each of those changes
+	CreatedOrDeleted int   // those of the changes that are no updates
 }
 
 // markSum is the sum of the two dirty marks, 1 and 2, so that subtracting one mark gives the other. One mark means that a
@@ -74,6 +84,7 @@ func byPath(values []capturedNode) iter.Seq2[string, *schema.Znode] {
 func (d *dirtySet) reset() {
 	d.mark = markSum - max(d.mark, 1)
 	d.nodes = nil
+	d.stats = DirtyStats{}
 	d.sessions = make(map[wire.SessionID]struct{})
 }
 
@@ -81,6 +92,7 @@ func (d *dirtySet) reset() {
 // node yet, its old value is captured now (copy on write).
 func (t *Tree) markDirty(n slab.NodeID, path string) {
 	d := &t.dirty
+	d.stats.Changes++
 	switch t.nodes.DirtyMark(n) {
 	case d.mark:
 		return
@@ -89,6 +101,7 @@ func (t *Tree) markDirty(n slab.NodeID, path string) {
 	}
 	t.nodes.SetDirtyMark(n, d.mark)
 	d.nodes = append(d.nodes, dirtyNode{path, n})
+	d.stats.Bytes += int64(len(path) + len(t.nodes.Data(n)))
 }
 
 func (t *Tree) touchSession(id wire.SessionID) {
@@ -100,8 +113,13 @@ func (t *Tree) touchSession(id wire.SessionID) {
 	t.dirty.sessions[id] = struct{}{}
 }
 
-// DirtyCount returns the number of znodes that the next snapshot has to capture.
-func (t *Tree) DirtyCount() int { return len(t.dirty.nodes) }
+// DirtyStats returns what has changed since the last snapshot began.
+func (t *Tree) DirtyStats() DirtyStats {
+	s := t.dirty.stats
+	s.Nodes = len(t.dirty.nodes)
+	s.Sessions = len(t.dirty.sessions)
+	return s
+}
 
 // BeginSnapshot starts capturing, as of now, everything changed since the last snapshot. Only one snapshot can be in
 // progress.

@@ -2,7 +2,6 @@ package tree
 
 import (
 	"fmt"
-	"math"
 	"math/rand"
 	"sync"
 	"testing"
@@ -34,7 +33,7 @@ func benchmarkReads(b *testing.B, batch int) {
 	props := func(kind string, a actor.Actor) *actor.Props {
 		return supervise.Props(zerolog.Nop(), kind, func() actor.Actor { return a })
 	}
-	pid := system.Root.Spawn(props("tree", New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})))
+	pid := system.Root.Spawn(props("tree", New(Options{Tree: znode.New(), Log: zerolog.Nop()})))
 	var records []schema.Record
 	commit := func(session wire.SessionID, q wire.Request) {
 		records = append(records,

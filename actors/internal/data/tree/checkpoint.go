@@ -10,8 +10,7 @@ import (
 // startCheckpoint begins to capture a snapshot for a checkpoint.
 func (t *Tree) startCheckpoint(c actor.Context) {
 	t.pendingCheckpoint = true
-	t.recordsSinceCheckpoint = 0
-	t.backlog = checkpoint.Backlog{}
+	t.sinceCheckpoint = checkpoint.Replay{}
 	t.o.Tree.BeginSnapshot()
 	c.Send(c.Self(), &captureChunk{})
 }
@@ -19,7 +18,7 @@ func (t *Tree) startCheckpoint(c actor.Context) {
 // onSave handles a SaveCheckpoint request. The reply is sent once a checkpoint contains everything applied so far.
 func (t *Tree) onSave(c actor.Context) {
 	now := t.o.Tree.AppliedZxid()
-	if !t.pendingCheckpoint && t.recordsSinceCheckpoint == 0 {
+	if !t.pendingCheckpoint && t.sinceCheckpoint.Records == 0 {
 		t.respond(c, &CheckpointSaved{now})
 		return
 	}

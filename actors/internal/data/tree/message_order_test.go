@@ -40,7 +40,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 		apply(record(2, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/e%d", i), ACL: wire.OpenACL, Mode: wire.ModeEphemeral}))
 	}
 	pid := system.Root.Spawn(supervise.Props(zerolog.Nop(), "tree", func() actor.Actor {
-		return New(Options{Tree: content, Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
+		return New(Options{Tree: content, Log: zerolog.Nop()})
 	}))
 	got := make(chan any, 100)
 	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
@@ -96,7 +96,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 		content.ApplyTxn(&r, &txn, nil)
 	}
 	pid := system.Root.Spawn(supervise.Props(zerolog.Nop(), "tree", func() actor.Actor {
-		return New(Options{Tree: content, Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
+		return New(Options{Tree: content, Log: zerolog.Nop()})
 	}))
 	replies := make(chan wire.Reply, 2*lists)
 	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
@@ -126,7 +126,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	pid := system.Root.Spawn(supervise.Props(zerolog.Nop(), "tree", func() actor.Actor {
-		return New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
+		return New(Options{Tree: znode.New(), Log: zerolog.Nop()})
 	}))
 	replies := make(chan wire.Reply, 100)
 	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
@@ -162,7 +162,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	pid := system.Root.Spawn(supervise.Props(zerolog.Nop(), "tree", func() actor.Actor {
-		return New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
+		return New(Options{Tree: znode.New(), Log: zerolog.Nop()})
 	}))
 	got := make(chan any, 100)
 	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {

@@ -2,7 +2,6 @@ package tree
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
@@ -69,8 +68,7 @@ func entryPath(i int) string { return fmt.Sprint("/n", i) }
 
 // newSteppedTree returns a tree in which session 1 has created manyEntries znodes, and watches them on connection 1.
 func newSteppedTree(create wire.Create) *steppedTree {
-	s := &steppedTree{self: actor.NewPID("test", "tree"), tree: New(Options{Tree: znode.New(), Log: zerolog.Nop(),
-		CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})}
+	s := &steppedTree{self: actor.NewPID("test", "tree"), tree: New(Options{Tree: znode.New(), Log: zerolog.Nop()})}
 	s.commit(1, &wire.CreateSession{Timeout: 4000})
 	s.deliver(&Connect{Actor: actor.NewPID("test", "session"), Connect: responder.Connect{Conn: 1}})
 	s.deliver(&responder.Attach{Conn: 1, Session: 1, Generation: 1})

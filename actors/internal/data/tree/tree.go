@@ -29,24 +29,21 @@ const changesPerChunk = 1500
 
 // Options configure the tree actor.
 type Options struct {
-	Tree                  *znode.Tree
-	UncheckpointedRecords int                // number of records in the tree that are not in the last checkpoint
-	Backlog               checkpoint.Backlog // the size of those records
-	CheckpointWriter      *actor.PID
-	CheckpointRecords     int // number of applied records that triggers a checkpoint
-	CheckpointBytes       int64
-	CheckpointNodes       int                // number of changed znodes that triggers a checkpoint; 0 for no limit
-	Flags                 schema.RecordFlags // settings that affect how records are applied, such as skipACL
-	Log                   zerolog.Logger
-	Events                *event.Bus
-	Expiries              *expiries.Log                     // may be nil
-	OnApplied             func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
-	InitialConfigData     string                            // data of /zookeeper/config while the tree has none; see responder.New
-	ConfigFilter          func(string) string               // see Responder.SetConfigFilter
-	ServingSince          int64                             // when this server began to serve, in Unix ms
-	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
-	ContainerAgeBase      int64                             // unused containers age from this time, in Unix ms
-	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper, which includes jute.maxbuffer
+	Tree              *znode.Tree
+	Replayed          checkpoint.Replay  // the records in the tree that are not in the last checkpoint
+	CheckpointWriter  *actor.PID         // nil if no checkpoint is ever due
+	SnapCount         int                // see checkpoint.IsDue
+	Flags             schema.RecordFlags // settings that affect how records are applied, such as skipACL
+	Log               zerolog.Logger
+	Events            *event.Bus
+	Expiries          *expiries.Log                     // may be nil
+	OnApplied         func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
+	InitialConfigData string                            // data of /zookeeper/config while the tree has none; see responder.New
+	ConfigFilter      func(string) string               // see Responder.SetConfigFilter
+	ServingSince      int64                             // when this server began to serve, in Unix ms
+	ApacheDigest      *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
+	ContainerAgeBase  int64                             // unused containers age from this time, in Unix ms
+	Keeper            responder.KeeperInfo              // what ClickHouse reads under /keeper, which includes jute.maxbuffer
 	// OnGuessableSessions gets the number of sessions whose passwords follow from their ids, when it changes. It may be nil.
 	OnGuessableSessions func(n int)
 }
@@ -54,29 +51,28 @@ type Options struct {
 // Tree is the actor that owns this server's copy of the znodes.
 type Tree struct {
 	*responder.Responder
-	o                      Options
-	sessions               map[watch.ConnID]*actor.PID // session actors of the connections
-	drains                 []zxidWaiter                // Drain requests whose zxid has not been applied, in order
-	checkpointWaiters      []zxidWaiter                // SaveCheckpoint requests that no checkpoint covers yet, in order
-	changeReaders          []*actor.PID                // GetUnsavedChanges requests that wait for a checkpoint or a copy to end
-	recordsSinceCheckpoint int                         // number of records since the last checkpoint began
-	backlog                checkpoint.Backlog          // the size of those records
-	pendingCheckpoint      bool                        // a checkpoint is being captured or written
-	digestWaiter           *actor.PID                  // the actor that waits for the tree's digest at zxid digestZxid, or nil
-	digestZxid             wire.Zxid
-	sender                 *actor.PID            // sender of the message that is being handled
-	deferred               []envelope            // messages deferred behind records that are being applied in chunks, in order
-	deferredByConn         map[watch.ConnID]int  // number of deferred Requests, by connection
-	chunkBudget            int                   // how many more znode changes fit into the current chunk
-	admission              *admission.Controller // detects contention between clients; nil before the first Commit
-	fanOut                 protoactor.Broadcast
-	largest                largestSession
-	guessable              map[wire.SessionID]bool // nil without Options.OnGuessableSessions
-	sizeWarnings           warningLimiter
-	counterWarnings        warningLimiter
-	copy                   copyState
-	scans                  scanQueue
-	auditor                *Auditor // nil if nothing is audited
+	o                 Options
+	sessions          map[watch.ConnID]*actor.PID // session actors of the connections
+	drains            []zxidWaiter                // Drain requests whose zxid has not been applied, in order
+	checkpointWaiters []zxidWaiter                // SaveCheckpoint requests that no checkpoint covers yet, in order
+	changeReaders     []*actor.PID                // GetUnsavedChanges requests that wait for a checkpoint or a copy to end
+	sinceCheckpoint   checkpoint.Replay           // the records since the last checkpoint began
+	pendingCheckpoint bool                        // a checkpoint is being captured or written
+	digestWaiter      *actor.PID                  // the actor that waits for the tree's digest at zxid digestZxid, or nil
+	digestZxid        wire.Zxid
+	sender            *actor.PID            // sender of the message that is being handled
+	deferred          []envelope            // messages deferred behind records that are being applied in chunks, in order
+	deferredByConn    map[watch.ConnID]int  // number of deferred Requests, by connection
+	chunkBudget       int                   // how many more znode changes fit into the current chunk
+	admission         *admission.Controller // detects contention between clients; nil before the first Commit
+	fanOut            protoactor.Broadcast
+	largest           largestSession
+	guessable         map[wire.SessionID]bool // nil without Options.OnGuessableSessions
+	sizeWarnings      warningLimiter
+	counterWarnings   warningLimiter
+	copy              copyState
+	scans             scanQueue
+	auditor           *Auditor // nil if nothing is audited
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -99,7 +95,7 @@ func New(o Options) *Tree {
 	if o.Keeper.MaxRequestSize > 0 {
 		r.SetMaxBuffer(o.Keeper.MaxRequestSize)
 	}
-	return &Tree{Responder: r, o: o, recordsSinceCheckpoint: o.UncheckpointedRecords, backlog: o.Backlog,
+	return &Tree{Responder: r, o: o, sinceCheckpoint: o.Replayed,
 		sessions:       make(map[watch.ConnID]*actor.PID),
 		deferredByConn: make(map[watch.ConnID]int), sizeWarnings: warningLimiter{}, counterWarnings: warningLimiter{}}
 }
@@ -242,7 +238,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 				Str("panic", fmt.Sprint(bug)).
 				Msg("bug: a transaction could not be applied; its client received SystemError")
 		}
-		t.backlog.Add(r)
+		t.sinceCheckpoint.Add(r)
 		t.trackLargestSession(r)
 		t.trackGuessableSession(r)
 	}
@@ -259,7 +255,6 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 
 // onApplied answers the requests that waited for the applied records, and starts a checkpoint if one is due.
 func (t *Tree) onApplied(c actor.Context, records int) {
-	t.recordsSinceCheckpoint += records
 	if t.digestWaiter != nil && t.o.Tree.AppliedZxid() >= t.digestZxid {
 		t.sendDigest(c, t.digestWaiter, t.digestZxid)
 		t.digestWaiter = nil
@@ -274,11 +269,8 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 	}
 }
 
-// checkpointDue reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
-// memory, and a few multis can change very many.
 func (t *Tree) checkpointDue() bool {
-	return t.recordsSinceCheckpoint >= t.o.CheckpointRecords || t.backlog.Bytes() >= t.o.CheckpointBytes ||
-		t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
+	return t.o.CheckpointWriter != nil && checkpoint.IsDue(t.sinceCheckpoint, t.o.Tree.DirtyStats(), t.o.SnapCount)
 }
 
 func (t *Tree) captureChunk(c actor.Context) {

@@ -1,0 +1,84 @@
+package checkpoint
+
+import (
+	"time"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/wire/schema"
+)
+
+// Replay measures the records since the last checkpoint began, which a start would replay. The zero value has none.
+type Replay struct {
+	Records int
+	Bytes   int64 // their approximate size in the log
+}
+
+// recordOverhead is the approximate size of a record in the log, without its request and identities.
+const recordOverhead = 80
+
+// Add counts a record.
+func (r *Replay) Add(record *schema.Record) {
+	r.Records++
+	r.Bytes += int64(recordOverhead + len(record.Body))
+	for _, id := range record.Auth {
+		r.Bytes += int64(len(id.Scheme) + len(id.ID))
+	}
+}
+
+// The bounds hold whatever a checkpoint costs.
+const (
+	// maxLogBytes bounds the log that cannot be trimmed yet.
+	maxLogBytes = 96 << 20
+	// maxCapturedBytes bounds the memory of a checkpoint, in which a znode takes capturedOverhead besides its path and data.
+	maxCapturedBytes = 32 << 20
+	capturedOverhead = 160
+	// maxCreatedOrDeleted keeps a checkpoint small if waiting saves nothing: such changes do not overwrite each other.
+	maxCreatedOrDeleted = 40_000
+	// maxSessions bounds the pause in which the tree captures the changed sessions.
+	maxSessions = 25_000
+	// maxReplayTime bounds a start.
+	maxReplayTime = 500 * time.Millisecond
+)
+
+// These estimate the time of a replay and of a checkpoint, including its share of the compactions. They are constants, so that
+// the rule does not depend on the load of the machine.
+const (
+	replayRecordTime = 500 * time.Nanosecond
+	replayChangeTime = 500 * time.Nanosecond
+	replayByteTime   = time.Nanosecond / 1
+
+	writeFixedTime = 5 * time.Millisecond
+	writeNodeTime  = 2 * time.Microsecond
+	writeByteTime  = 3 * time.Nanosecond
+)
+
+// payoff is how many times its own cost a checkpoint must save a start.
+const payoff = 10
+
+// IsDue reports whether a checkpoint is due. That is so once it reaches a bound, or else after snapCount records. If snapCount
+// is 0, a checkpoint is due once it saves a start much more time than it takes. So writes to a few znodes are checkpointed often,
+// and writes to many znodes only when most of them have been overwritten several times.
+func IsDue(r Replay, dirty znode.DirtyStats, snapCount int) bool {
+	switch {
+	case r.Bytes >= maxLogBytes:
+		return true
+	case dirty.Bytes+capturedOverhead*int64(dirty.Nodes) >= maxCapturedBytes:
+		return true
+	case dirty.CreatedOrDeleted >= maxCreatedOrDeleted, dirty.Sessions >= maxSessions:
+		return true
+	}
+	saved := replayTime(r, dirty)
+	if snapCount > 0 {
+		return r.Records >= snapCount
+	}
+	return saved >= min(payoff*writeTime(dirty), maxReplayTime)
+}
+
+func replayTime(r Replay, dirty znode.DirtyStats) time.Duration {
+	return time.Duration(r.Records)*replayRecordTime + time.Duration(dirty.Changes)*replayChangeTime +
+		time.Duration(r.Bytes+dirty.ChangedBytes)*replayByteTime/4
+}
+
+func writeTime(dirty znode.DirtyStats) time.Duration {
+	return writeFixedTime + time.Duration(dirty.Nodes+dirty.Sessions)*writeNodeTime + time.Duration(dirty.Bytes)*writeByteTime
+}
