@@ -32,7 +32,7 @@ func TestLoad_AppliesJVMFlagsLikeApache(t *testing.T) {
 				"warning: KAFKA_OPTS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, " +
 				"for compatibility with Kafka's ZooKeeper start scripts; unset KAFKA_OPTS if the flag is not meant for this server\n"},
 		{name: "the file wins", env: map[string]string{"JVMFLAGS": "-Dzookeeper.snapCount=5 -Dzookeeper.maxCnxns=7"}, cfg: "snapCount=100000\nmaxCnxns=7\n",
-			want: "MaxCnxns: 7\nwarning: JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: @/zoo.cfg:3 sets it, too\n"},
+			want: "MaxCnxns: 7\nSnapCount: 100000\nwarning: JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "java.env behind zookeeper-env.sh", files: map[string]string{
 			"zookeeper-env.sh": "export JVMFLAGS=-Dzookeeper.snapCount=5\nZK_SERVER_HEAP=500\n",
 			"java.env":         "# more\nexport JVMFLAGS=\"-Dzookeeper.maxCnxns=7 $JVMFLAGS\"\n"},

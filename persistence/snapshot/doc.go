@@ -19,6 +19,9 @@
 // would apply later records by other rules than the ensemble. From cluster version 7 on it is 4: commit a337e7b8 and
 // before do not compare "meval" with their own version.
 //
+// The subdirectories checkpoint.<zxid in hex> have earlier states (kept_checkpoint.go). They need no format of their own,
+// because LevelDB ignores them.
+//
 // # Crash rules
 //
 // A Commit is one LevelDB transaction: synced tables, and one record in the manifest

@@ -65,7 +65,7 @@ func (l *Log) TrimLimit(keepBytes int64) wire.Zxid {
 	return 0
 }
 
-// SegmentsBetween returns the number of segments that begin after a record in [from, to).
+// SegmentsBetween returns by how many segments the record at to follows the record at from.
 func (l *Log) SegmentsBetween(from, to wire.Zxid) (n int) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

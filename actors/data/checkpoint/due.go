@@ -69,7 +69,8 @@ func IsDue(r Replay, dirty znode.DirtyStats, snapCount int) bool {
 	}
 	saved := replayTime(r, dirty)
 	if snapCount > 0 {
-		return r.Records >= snapCount
+		hasLargeRecords := dirty.Changes > 2*snapCount // a create changes two znodes
+		return r.Records >= snapCount || hasLargeRecords && saved >= maxReplayTime
 	}
 	return saved >= min(payoff*writeTime(dirty), maxReplayTime)
 }

@@ -30,8 +30,7 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 		behind int
 		due    bool
 	}{{89, false}, {90, true}} {
-		tree := New(Options{Tree: znode.New(), UncheckpointedRecords: c.behind, CheckpointWriter: saver, CheckpointRecords: 100, CheckpointBytes: 1 << 20,
-			Log: zerolog.Nop()})
+		tree := New(Options{Tree: znode.New(), Replayed: checkpoint.Replay{Records: c.behind}, CheckpointWriter: saver, SnapCount: 100, Log: zerolog.Nop()})
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree }))
 		system.Root.Send(pid, &Commit{Records: records})
 		if err := system.Root.PoisonFuture(pid).Wait(); err != nil { // the actor stops after it has handled the records
@@ -44,32 +43,27 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 }
 
 func TestTree_ReplayedBytesCountTowardsNextCheckpoint(t *testing.T) {
-	o := Options{Tree: znode.New(), CheckpointRecords: 100, CheckpointBytes: 1000, Log: zerolog.Nop()}
-	o.Backlog.Add(&schema.Record{Op: wire.OpCreate, Body: make([]byte, 1000)})
+	o := Options{Tree: znode.New(), Replayed: checkpoint.Replay{Records: 100, Bytes: 100 << 20}, CheckpointWriter: new(actor.PID), Log: zerolog.Nop()}
 	if !New(o).checkpointDue() {
-		t.Error("no checkpoint is due after a replay of CheckpointBytes")
+		t.Error("no checkpoint is due after a replay of 100 MiB")
 	}
 }
 
-// TestTree_ManyChangedZnodesTriggerACheckpoint: a few short records that change many znodes make a checkpoint due.
+// TestTree_ManyChangedZnodesTriggerACheckpoint: a few records that change many znodes make a checkpoint due.
 func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 	content := znode.New()
-	tree := New(Options{Tree: content, CheckpointRecords: 100, CheckpointBytes: 1 << 20, CheckpointNodes: 50, Log: zerolog.Nop()})
-	apply := func(session wire.SessionID, q wire.Request) {
-		r := &schema.Record{Zxid: content.AppliedZxid() + 1, Session: session, Op: q.Op(), Request: q}
+	tree := New(Options{Tree: content, CheckpointWriter: new(actor.PID), SnapCount: 100, Log: zerolog.Nop()})
+	for round, due := range []bool{false, true} {
+		m := &wire.Multi{}
+		for i := range 21_000 {
+			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, "-", i), ACL: wire.OpenACL})
+		}
+		r := &schema.Record{Zxid: content.AppliedZxid() + 1, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocalSession, Request: m}
 		txn, out := znode.Evaluate(content, r)
 		if out.Err != wire.OK {
 			t.Fatal(out.Err)
 		}
 		content.ApplyTxn(r, &txn, nil)
-	}
-	apply(1, &wire.CreateSession{Timeout: 1000})
-	for round, due := range []bool{false, true} {
-		m := &wire.Multi{}
-		for i := range 30 {
-			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, "-", i), ACL: wire.OpenACL})
-		}
-		apply(1, m)
 		if tree.checkpointDue() != due {
 			t.Errorf("after %d multis checkpoint due = %v, want the opposite", round+1, !due)
 		}
@@ -92,7 +86,7 @@ func TestTree_CheckpointWaitsForTheEndOfALargeTransaction(t *testing.T) {
 	}
 	var e wire.Encoder
 	e.EncodeRequest(m)
-	tree := New(Options{Tree: znode.New(), CheckpointWriter: saver, CheckpointRecords: 1, CheckpointBytes: 1 << 20, Log: zerolog.Nop()})
+	tree := New(Options{Tree: znode.New(), CheckpointWriter: saver, SnapCount: 1, Log: zerolog.Nop()})
 	system.Root.Send(system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree })), &Commit{Records: []schema.Record{
 		{Zxid: 1, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpNewEpoch},
 		{Zxid: 2, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()},
