@@ -36,19 +36,19 @@ const (
 	maxCreatedOrDeleted = 40_000
 	// maxSessions bounds the pause in which the tree captures the changed sessions.
 	maxSessions = 25_000
-	// maxReplayTime bounds a start.
+	// maxReplayTime bounds a start. It allows about 190,000 small writes, and fewer of larger records.
 	maxReplayTime = 500 * time.Millisecond
 )
 
 // These estimate the time of a replay and of a checkpoint, including its share of the compactions. They are constants, so that
 // the rule does not depend on the load of the machine.
 const (
-	replayRecordTime = 500 * time.Nanosecond
-	replayChangeTime = 500 * time.Nanosecond
-	replayByteTime   = time.Nanosecond / 1
+	replayRecordTime = time.Microsecond
+	replayChangeTime = 1500 * time.Nanosecond
+	replayKiBTime    = 500 * time.Nanosecond // to read a record, or to hash and store a znode's data
 
-	writeFixedTime = 5 * time.Millisecond
-	writeNodeTime  = 2 * time.Microsecond
+	writeFixedTime = 10 * time.Millisecond
+	writeNodeTime  = 3 * time.Microsecond
 	writeByteTime  = 3 * time.Nanosecond
 )
 
@@ -57,7 +57,7 @@ const payoff = 10
 
 // IsDue reports whether a checkpoint is due. That is so once it reaches a bound, or else after snapCount records. If snapCount
 // is 0, a checkpoint is due once it saves a start much more time than it takes. So writes to a few znodes are checkpointed often,
-// and writes to many znodes only when most of them have been overwritten several times.
+// and writes to many znodes as late as the bounds allow.
 func IsDue(r Replay, dirty znode.DirtyStats, snapCount int) bool {
 	switch {
 	case r.Bytes >= maxLogBytes:
@@ -77,7 +77,7 @@ func IsDue(r Replay, dirty znode.DirtyStats, snapCount int) bool {
 
 func replayTime(r Replay, dirty znode.DirtyStats) time.Duration {
 	return time.Duration(r.Records)*replayRecordTime + time.Duration(dirty.Changes)*replayChangeTime +
-		time.Duration(r.Bytes+dirty.ChangedBytes)*replayByteTime/4
+		time.Duration((r.Bytes+dirty.ChangedBytes)>>10)*replayKiBTime
 }
 
 func writeTime(dirty znode.DirtyStats) time.Duration {

@@ -42,7 +42,7 @@ func TestIsDue(t *testing.T) {
 		least, most int
 	}{
 		"a few znodes are checkpointed often":   {load: load{keys: 10, valueBytes: 100, ops: 1}, least: 20_000, most: 60_000},
-		"many znodes are overwritten first":     {load: load{keys: 100_000, valueBytes: 100, ops: 1}, least: 300_000, most: 500_000},
+		"many znodes are bounded by the replay": {load: load{keys: 100_000, valueBytes: 100, ops: 1}, least: 150_000, most: 200_000},
 		"a huge tree is bounded by memory":      {load: load{keys: 10_000_000, ops: 1}, least: 100_000, most: 200_000},
 		"multis count by their changes":         {load: load{keys: 100_000, ops: 1000}, least: 300, most: 1000},
 		"creates gain nothing from waiting":     {load: load{valueBytes: 100, ops: 1}, least: 40_000, most: 40_000},
