@@ -74,10 +74,10 @@ func TestDirtyStats_MatchTheSnapshot(t *testing.T) {
 	}
 	for round := range 2 {
 		for i := range 10 {
-			apply(&wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, i), Data: make([]byte, 50), ACL: wire.OpenACL})
+			apply(&wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/%d%d", round, i), Data: make([]byte, 50), ACL: wire.OpenACL})
 			apply(&wire.SetData{Path: "/00", Data: make([]byte, 100*i), Version: -1})
 		}
-		apply(&wire.Delete{Path: fmt.Sprint("/", round, 5), Version: -1})
+		apply(&wire.Delete{Path: fmt.Sprintf("/%d5", round), Version: -1})
 		got := tree.DirtyStats()
 		want := znode.DirtyStats{Changes: 11*2 + 10, ChangedBytes: 10*50 + 4500, CreatedOrDeleted: 11} // a parent changes, too
 		tree.BeginSnapshot()
