@@ -253,9 +253,15 @@ type state struct {
 
 // readZnodes reads the data and ACLs of znodes.
 func (c *Conn) readZnodes(ctx context.Context, paths []string) ([]state, error) {
+	return c.readZnodesWithSomeACLs(ctx, paths, slices.Repeat([]bool{true}, len(paths)))
+}
+
+func (c *Conn) readZnodesWithSomeACLs(ctx context.Context, paths []string, needsACL []bool) ([]state, error) {
 	requests := make([]wire.Request, 0, 2*len(paths))
-	for _, path := range paths {
-		requests = append(requests, &wire.GetData{Path: path}, &wire.GetACL{Path: path})
+	for i, path := range paths {
+		if requests = append(requests, &wire.GetData{Path: path}); needsACL[i] {
+			requests = append(requests, &wire.GetACL{Path: path})
+		}
 	}
 	replies, err := c.read(ctx, requests)
 	if err != nil {
@@ -263,17 +269,20 @@ func (c *Conn) readZnodes(ctx context.Context, paths []string) ([]state, error) 
 	}
 	states := make([]state, len(paths))
 	for i := range states {
-		s := &states[i]
-		data, hasData := replies[2*i].body.(*wire.DataReply)
-		acl, hasACL := replies[2*i+1].body.(*wire.ACLReply)
-		if c.serverIsKeeper {
-			acl, hasACL = keeperACL(replies[2*i+1])
+		s, dataReply, aclReply := &states[i], replies[0], reply{body: new(wire.ACLReply)}
+		if replies = replies[1:]; needsACL[i] {
+			aclReply, replies = replies[0], replies[1:]
+		}
+		data, hasData := dataReply.body.(*wire.DataReply)
+		acl, hasACL := aclReply.body.(*wire.ACLReply)
+		if c.serverIsKeeper && needsACL[i] {
+			acl, hasACL = keeperACL(aclReply)
 		}
 		switch {
 		case !hasData:
-			s.code = replies[2*i].code
+			s.code = dataReply.code
 		case !hasACL:
-			s.code = replies[2*i+1].code
+			s.code = aclReply.code
 		default: // keep the Stat from the first of the two reads, so that a write between them is later detected as a conflict
 			s.data, s.stat, s.acl = data.Data, data.Stat, acl.ACL
 		}

@@ -110,13 +110,15 @@ func (p *planPass) run(ctx context.Context, nodes Nodes) error {
 
 func (p *planPass) compareBatch(ctx context.Context, batch []*Node) error {
 	var paths []string
+	var needsACL []bool
 	missing := slices.IndexFunc(p.ancestors, func(up *parent) bool { return up.missing })
 	for _, n := range batch {
 		if missing < 0 || !IsWithin(n.Path, p.ancestors[missing].path) {
 			paths = append(paths, n.Path)
+			needsACL = append(needsACL, !n.isFile) // a file has no ACL to compare, and no children to pass one to
 		}
 	}
-	states, err := p.conn.readZnodes(ctx, paths)
+	states, err := p.conn.readZnodesWithSomeACLs(ctx, paths, needsACL)
 	if err == nil && p.opts.Prune {
 		err = p.listChildren(ctx, paths, states)
 	}
