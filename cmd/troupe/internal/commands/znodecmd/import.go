@@ -89,6 +89,7 @@ func (c *importCommand) parseFlags(cmd *cobra.Command) error {
 		return output.Usagef("--keep-existing cannot be combined with --overwrite or --prune")
 	}
 	c.plan.ExactSequenceCounters = true
+	c.plan.OnlyCompares = c.dryRun
 	c.plan.AllOrNothing = !c.plan.KeepExisting
 	c.plan.Progress = progress.New(cmd.ErrOrStderr())
 	c.plan.Action = wire.ActionImport
@@ -132,6 +133,11 @@ func (c *importCommand) run(cmd *cobra.Command, args []string) error {
 	if c.dryRun {
 		fmt.Fprintf(out, "Dry run: nothing was changed. This plan is as of zxid %v.\n", plan.Zxid)
 		fmt.Fprintf(out, "To keep what clients write from now on, import with %s.\n", c.plan.Record(plan.Save(subtree.Origin{}), errs))
+		if c.exitCode && plan.Forbidden != nil { // whoever watches for drift need not be able to correct it
+			fmt.Fprintf(errs, "warning: this user could not apply the plan: %v\n", plan.Forbidden)
+		} else if plan.Forbidden != nil {
+			return fmt.Errorf("this user could not apply the plan: %w", plan.Forbidden)
+		}
 		return plan.Err()
 	}
 	err = c.plan.Apply(ctx, plan, out)

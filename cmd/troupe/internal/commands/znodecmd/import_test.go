@@ -70,6 +70,15 @@ func TestImport_DeploysADirectoryToApacheZooKeeper(t *testing.T) {
 	testDeployment(t, apache.Addr)
 }
 
+func TestImport_ShowsDriftToAUserWhoMayOnlyRead(t *testing.T) {
+	t.Parallel()
+	server, dir := "--server="+cmdtest.Foreground(t).Addr, directoryOf(t, map[string]string{"d/new": "1"})
+	cmdtest.Expect(t, 0, "Created", "cli", server, "create", "/app", "", "world:anyone:r,digest:deployer:aGFzaA==:cdrwa")
+	cmdtest.Expect(t, 3, "2 to create", "import", dir, "--as", "/app", server, "--dry-run", "--exit-code")
+	cmdtest.Expect(t, 1, "could not apply the plan", "import", dir, "--as", "/app", server, "--dry-run")
+	cmdtest.Expect(t, 1, "Nothing was written", "import", dir, "--as", "/app", server)
+}
+
 func testDeployment(t *testing.T, addr string) {
 	ctx, c, server := t.Context(), cmdtest.Dial(t, cmdtest.OptionsOf(addr)), "--server="+addr
 	deploy := func(status int, want, dir string, flags ...string) {

@@ -26,7 +26,10 @@ func (p *planPass) inheritACL(ctx context.Context, n *Node, live *state, up *par
 				err = fmt.Errorf("%w. Authenticate with --auth as a user who may administer the parent, or import YAML with an acl", err)
 			}
 			if err != nil {
-				return fmt.Errorf("cannot create %s: %w. Nothing was written", QuotePath(n.Path), err)
+				if err := p.forbid(fmt.Errorf("cannot create %s: %w", QuotePath(n.Path), err)); err != nil {
+					return fmt.Errorf("%w. Nothing was written", err)
+				}
+				acl = wire.ReadACL // a stand-in, since the plan is never applied
 			}
 			if len(p.inherited) == maxCached {
 				clear(p.inherited)

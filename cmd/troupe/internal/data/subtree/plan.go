@@ -3,6 +3,7 @@ package subtree
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -24,6 +25,8 @@ type Options struct {
 	// AllOrNothing makes Apply write nothing if the plan has a conflict, or if its one request meets one. That request then also
 	// checks the versions of the identical znodes, if it has room for them. Otherwise Apply writes all that is not in conflict.
 	AllOrNothing bool
+	// OnlyCompares means that the plan will not be applied, so that a client who may only read can make it: see Plan.Forbidden.
+	OnlyCompares bool
 	// Diff fills in Change.Diff. Nothing else shows a znode's data.
 	Diff bool
 	// Approved, unless nil, is an earlier plan. The new plan has only those of its writes that are still to be done, and
@@ -93,6 +96,8 @@ type Plan struct {
 	// UnverifiedCount is the number of znodes that are skipped because a client may have changed them after
 	// Options.UnchangedSince.
 	UnverifiedCount int
+	// Forbidden is why this client could not apply a plan with Options.OnlyCompares, as far as that is known.
+	Forbidden error
 
 	conn            *Conn
 	opts            Options
@@ -124,6 +129,15 @@ func NewPlan(ctx context.Context, conn *Conn, nodes Nodes, o Options) (p *Plan, 
 		err = p.preflight(ctx)
 	}
 	return p, cmp.Or(p.Err(), err)
+}
+
+// forbid returns an error that is due to the client's permissions, or records it if the plan only compares.
+func (p *Plan) forbid(err error) error {
+	if !p.opts.OnlyCompares || !errors.Is(err, wire.NoAuth) {
+		return err
+	}
+	p.Forbidden = cmp.Or(p.Forbidden, err)
+	return nil
 }
 
 // Err returns the error if a temporary file could not be read, so that a list of changes or decisions has ended early.

@@ -43,7 +43,7 @@ func (p *Plan) preflight(ctx context.Context) error {
 	var largest *planStep
 	for _, steps := range p.stepTables() {
 		for s := range steps.all {
-			if err := own.Check(s.Path, grants.Write); err != nil {
+			if err := p.forbid(own.Check(s.Path, grants.Write)); err != nil {
 				return fmt.Errorf("%w. Nothing was written", err)
 			}
 			if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
