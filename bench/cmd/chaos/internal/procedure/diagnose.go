@@ -101,9 +101,10 @@ func (p *procedure) browse(ctx context.Context, machine int) error {
 	browser := &http.Client{Jar: jar, Transport: operator.TransportOn(func() error { return p.Network.Enter(p.LANHost(machine)) })}
 	defer browser.CloseIdleConnections()
 	user, password, _ := strings.Cut(chaos.Superuser, ":")
-	err = operator.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
+	_, err = operator.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
 	for _, path := range diagnosticURLs {
-		err = errors.Join(err, operator.AdminRequest(ctx, browser, http.MethodGet, path, ""))
+		_, failed := operator.AdminRequest(ctx, browser, http.MethodGet, path, "")
+		err = errors.Join(err, failed)
 	}
 	return err
 }

@@ -192,7 +192,8 @@ func (s *step) findFalseAlarms() (all error) {
 func (s *step) checkReady(ctx context.Context) error {
 	browser := &http.Client{Timeout: answerTimeout, Transport: operator.TransportOn(s.ServerSpec(s.victim).EnterNamespace)}
 	defer browser.CloseIdleConnections()
-	return operator.AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
+	_, err := operator.AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
+	return err
 }
 
 // runCommand runs a troupe command on a server's machine, and returns its output. If ctx ends first, it does not wait for
