@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 	"strings"
+	"time"
 
 	"troupe/wire"
 	"troupe/wire/client"
@@ -55,5 +56,10 @@ func ParseChangeMarker(request wire.Request) (m ChangeMarker, isMarker bool) {
 // the change's own requests meet a lost connection too, and work without markers.
 func MarkChange(ctx context.Context, conn *client.Conn, path string) (end func()) {
 	_, _ = conn.Do(ctx, ChangeMarker{}.Request(path))
-	return func() { _, _ = conn.Do(ctx, ChangeMarker{IsEnd: true}.Request(path)) }
+	return func() {
+		// An interrupted change ends too, or else the shell's later commands would be part of it.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+		defer cancel()
+		_, _ = conn.Do(ctx, ChangeMarker{IsEnd: true}.Request(path))
+	}
 }

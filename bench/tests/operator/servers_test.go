@@ -141,7 +141,7 @@ func begin(t *testing.T, cfg *config.Config) *server {
 	a := httpapi.New(httpapi.Options{Info: s.facts, TreeStats: s.TreeStats, IsLive: s.IsLive, InspectZnode: s.ReadZnode, IsKnownUser: s.IsKnownUser,
 		CanReadAll: s.CanReadAll, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield,
 		RequestMembership: s.RequestMembershipChange, Snapshot: s.Snapshot, ReadSnapshot: s.ReadSnapshot, RecentLog: s.Recent, Restore: s.Restore, RedactedConfig: "clientPort=1\n",
-		Audit:          func(d audit.AdminEvent) { s.adminEvents <- d }, Log: zerolog.Nop(), Events: new(event.Bus)})
+		Audit: func(d audit.AdminEvent) { s.adminEvents <- d }, Log: zerolog.Nop(), Events: new(event.Bus)})
 	s.admin = a
 	t.Cleanup(a.Close)
 	at, err := a.Listen()

@@ -94,6 +94,23 @@ func TestUndo_LeavesLaterChangesAloneUnlessToldOtherwise(t *testing.T) {
 	cmdtest.Expect(t, 2, "cannot be combined with --undo", append(undo, "--as", "/copy")...)
 }
 
+// A mirror shows null data as a directory, and empty data as a file.
+func TestUndo_TellsNullFromEmptyData(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false", "forceSync=no")
+	ctx, c := wait.WithTimeout(t, cmdtest.Timeout), cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
+	for _, request := range []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: "/a", ACL: wire.OpenACL}, &wire.SetData{Path: "/a", Data: []byte{}, Version: -1}} {
+		_, err := c.Do(ctx, request)
+		require.NoError(t, err)
+	}
+	for _, wantNull := range []bool{true, false} {
+		cmdtest.Expect(t, 0, "1 overwritten", printedCommand(t, printedCommand(t, "log", "/a", cmdtest.ConfigOf(s))...)...)
+		if data, _, err := c.Get(ctx, "/a", false); err != nil || (data == nil) != wantNull {
+			t.Errorf("got %#v and %v, want null data: %t", data, err, wantNull)
+		}
+	}
+}
+
 func TestUndo_BringsBackAContainerThatTheServerHasRemoved(t *testing.T) {
 	t.Parallel()
 	s := cmdtest.Foreground(t, "admin.enableServer=false", "znode.container.checkIntervalMs=50")

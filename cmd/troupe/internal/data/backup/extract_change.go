@@ -123,7 +123,8 @@ func (x *changeExtraction) addOwn(c *znode.Change) {
 		x.isChanged[i] = true
 	default:
 		undo.HasOtherKind = after.Kind != n.Kind
-		x.isChanged[i] = undo.HasOtherKind || !bytes.Equal(after.Data, n.Data) || !slices.Equal(*after.ACL, n.ACL)
+		hasSameData := bytes.Equal(after.Data, n.Data) && (after.Data == nil) == (n.Data == nil)
+		x.isChanged[i] = undo.HasOtherKind || !hasSameData || !slices.Equal(*after.ACL, n.ACL)
 	}
 }
 

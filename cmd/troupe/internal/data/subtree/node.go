@@ -50,6 +50,9 @@ type Node struct {
 
 // hasData reports whether a znode's data are the node's. Null data pass for empty data, but they would turn a file into a directory.
 func (n *Node) hasData(live []byte) bool {
+	if n.Reversal != nil && (live == nil) != (n.Data == nil) { // an undo is exact
+		return false
+	}
 	return bytes.Equal(live, n.Data) && (live != nil || !n.isFile)
 }
 

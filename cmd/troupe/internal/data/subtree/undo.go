@@ -1,10 +1,6 @@
 package subtree
 
-import (
-	"bytes"
-
-	"troupe/wire"
-)
+import "troupe/wire"
 
 // Reversal says what a change has made of a znode. A Node that has one is the znode as it was before that change. The plan
 // reverts the znode only if it still is as the change has left it, or with Options.Overwrite.
@@ -97,7 +93,7 @@ func (p *Plan) undoConflict(n *Node, live *state, up *parent) string {
 // isReverted reports whether a znode has the node's content, or is as an interrupted run has created it.
 func isReverted(n *Node, live *state) bool {
 	hasACL := sameACL(live.acl, n.ACL) || isStaging(live.acl, n.ACL)
-	return hasACL && bytes.Equal(live.data, n.Data) || n.Reversal.WasDeleted && awaitsData(n, live)
+	return hasACL && n.hasData(live.data) || n.Reversal.WasDeleted && awaitsData(n, live)
 }
 
 // planCreated decides about a znode that the change has created, after its children.
