@@ -56,7 +56,7 @@ set +e
 	wantInOrder(t, out, "degraded: 2 of 3", "\nworkers=16\n")
 }
 
-// The README's commands are tested as those of the quick start, of the production guide, and of the page on actors.
+// The README's commands are tested as those of the quick start, of the production guide, and of the pages on subtrees and actors.
 func TestReadme_BeginsAsTheQuickStartDoes(t *testing.T) {
 	readme, err := os.ReadFile(filepath.Join("..", "..", "..", "README.md"))
 	require.NoError(t, err)
@@ -73,6 +73,8 @@ func TestReadme_BeginsAsTheQuickStartDoes(t *testing.T) {
 	crash := commandsOf(t, "actors", "## Crash an actor")
 	commands = substitute(t, commands, crash, "")
 	commands = substitute(t, commands, commandsOf(t, "production", "## 1. Deploy", "## 2. Add a team"), "")
+	deployment, _, _ := strings.Cut(commandsOf(t, "subtrees", "## Deploy a directory"), "troupe export")
+	commands = substitute(t, commands, deployment, "")
 	for line := range strings.Lines(commands) {
 		command, _, _ := strings.Cut(line, "#")
 		command = strings.TrimRight(command, " \n")
