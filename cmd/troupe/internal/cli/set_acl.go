@@ -66,7 +66,7 @@ func setSubtreeACL(c *invocation, path string, acl []wire.ACL, version int32) er
 	if err != nil {
 		return zkCliError(err, path)
 	}
-	if stat.NumChildren > 0 {
+	if stat.NumChildren > 0 && !c.shell.asZkCli { // as zkCli.sh, the shell sends only the requests of zkCli.sh
 		if features, _ := conn.Features(c.ctx); features&wire.FeatureCheckNotExists != 0 { // only Troupe; the walk meets any error too
 			defer treeedit.MarkChange(c.ctx, conn, path)()
 		}
