@@ -44,7 +44,7 @@ func TestKeptCheckpoint_DamageNeverKeepsAServerFromServing(t *testing.T) {
 	c.start(s)
 	c.write(s, 50)
 	c.wantAllWrites(s)
-	if out, err := c.troupe("log", configOf(s), "/99"); err != nil || !strings.Contains(out, "create") || c.repairs(s) > 0 {
+	if out, err := c.troupe("log", "/99", configOf(s)); err != nil || !strings.Contains(out, "create") || c.repairs(s) > 0 {
 		t.Errorf("after %d repairs, troupe log: %v: %s", c.repairs(s), err, out)
 	}
 }
