@@ -41,11 +41,11 @@ type groupCommit struct {
 }
 
 const (
-	// A batch also costs every server CPU time, which limits the throughput if the disks are fast. So a disk write counts as at
-	// least minBatchCost, which is also the resolution of Go's timers.
+	// A batch also costs every server CPU time, which limits the throughput if disks and network are fast. So it costs at least
+	// minBatchCost, which is also the resolution of Go's timers.
 	minBatchCost = time.Millisecond
 	// Writers are answered one by one, so each concurrent one adds replyCost, up to maxConcurrency.
-	replyCost, maxConcurrency = 50 * time.Microsecond, 64
+	replyCost, maxConcurrency = 80 * time.Microsecond, 64
 	// A full batch waits for no writer. Its time goes into its records, which another batch would not share.
 	fullBatchRecords, fullBatchBytes = 256, 512 << 10
 	// maxWriterIdle is how long the leader remembers how a session writes.
@@ -99,6 +99,9 @@ func (s *stopwatch) stopIfReached(z wire.Zxid, now time.Duration) {
 
 // batchCost returns what a write loses if it just misses a batch.
 func (g *groupCommit) batchCost() time.Duration {
+	if restsForNetwork := g.commit.mean > 2*g.logWrite.mean+minBatchCost/2; restsForNetwork {
+		return g.logWrite.mean // the CPUs have time to spare
+	}
 	return max(g.logWrite.mean, minBatchCost) + replyCost*time.Duration(min(g.concurrency, maxConcurrency))
 }
 
@@ -191,8 +194,8 @@ func (g *groupCommit) delay(pending int, now time.Duration) time.Duration {
 	var totalWait, lastDue time.Duration
 	expect := func(w *writer, records int, answeredAt time.Duration) {
 		due := answeredAt + w.pause
-		wait := (due - now).Abs() + w.deviation // a late writer is expected to take as long again
-		if isLooping := w.pause+2*w.deviation < cost; isLooping && wait < cost {
+		wait := (due - now).Abs() // a late writer is expected to take as long again
+		if isLooping := w.pause+w.deviation < cost; isLooping && wait < cost {
 			coming += records
 			totalWait += time.Duration(records) * wait
 			lastDue = max(lastDue, due)
@@ -204,7 +207,7 @@ func (g *groupCommit) delay(pending int, now time.Duration) time.Duration {
 	}
 	for _, run := range g.writes[:len(g.writes)-g.unsent] {
 		committedAt := run.sentAt + g.commit.mean
-		if committedAt > now+2*g.logWrite.mean { // between distant servers, the CPUs do not limit the throughput
+		if committedAt > now+cost {
 			break
 		}
 		expect(run.writer, run.records, committedAt)

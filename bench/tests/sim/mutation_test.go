@@ -23,6 +23,7 @@ var detectedBy = map[PlantedBug]Options{
 	ExpireSessionsAfterPause:      {Seed: 17, Scenario: LeaderPaused},
 	SyncWithoutQuorumCheck:        {Seed: 22, Scenario: DeposedLeader},
 	SyncCountsObserver:            {Seed: 37, Scenario: DeposedMinority},
+	SyncCountsEarlierRound:        {Seed: 20, Scenario: DeposedLeader},
 	SyncTakesTwoVotersForQuorum:   {Seed: 8, Scenario: DeposedMinority},
 	WipedServerVotes:              {Seed: 16, Scenario: OneDiskWiped},
 	ServeMovedSession:             {Seed: 34, Scenario: ReconnectingClients},
