@@ -41,9 +41,9 @@ type groupCommit struct {
 }
 
 const (
-	// A batch also costs every server CPU time, which limits the throughput if disks and network are fast. So it costs at least
-	// minBatchCost, which is also the resolution of Go's timers.
-	minBatchCost = time.Millisecond
+	// A batch also costs every server CPU time, which limits the throughput if disks and network are fast. That counts as twice
+	// the commit latency, within these bounds. The lower one is also the resolution of Go's timers.
+	minBatchCost, maxCPUCost = time.Millisecond, 2 * time.Millisecond
 	// Writers are answered one by one, so each concurrent one adds replyCost, up to maxConcurrency.
 	replyCost, maxConcurrency = 80 * time.Microsecond, 64
 	// A full batch waits for no writer. Its time goes into its records, which another batch would not share.
@@ -102,7 +102,8 @@ func (g *groupCommit) batchCost() time.Duration {
 	if restsForNetwork := g.commit.mean > 2*g.logWrite.mean+minBatchCost/2; restsForNetwork {
 		return g.logWrite.mean // the CPUs have time to spare
 	}
-	return max(g.logWrite.mean, minBatchCost) + replyCost*time.Duration(min(g.concurrency, maxConcurrency))
+	cpuCost := min(max(2*g.commit.mean, minBatchCost), maxCPUCost)
+	return max(g.logWrite.mean, cpuCost) + replyCost*time.Duration(min(g.concurrency, maxConcurrency))
 }
 
 // longPause is the most that a pause counts. It also stands for a write that has not followed a commit, and the reverse.
