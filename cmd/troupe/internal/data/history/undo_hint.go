@@ -65,6 +65,7 @@ type deleteSeries struct {
 	// within has the deletes at or below each of hintFinder.roots, since the session's last other write there.
 	within     []UndoHint
 	lastMillis int64
+	lastOther  wire.Zxid // the session's last write that is no deletion, anywhere
 	offered    *UndoHint // the latest hint that the series has given
 }
 
@@ -168,9 +169,12 @@ func (f *hintFinder) addUnmarked(w *write, isListed bool) {
 		f.addDeletion(s, w, isListed)
 		return
 	}
-	for i := 0; s != nil && i < len(f.roots); i++ {
-		if w.isWithin(f.roots[i]) {
-			s.within[i] = UndoHint{}
+	if s != nil {
+		s.lastOther = w.Zxid
+		for i, root := range f.roots {
+			if w.isWithin(root) {
+				s.within[i] = UndoHint{}
+			}
 		}
 	}
 	if isListed {
@@ -184,6 +188,16 @@ func (w *write) isWithin(root string) bool {
 	return slices.ContainsFunc(w.paths, func(path string) bool { return subtree.IsWithin(path, root) })
 }
 
+// extend adds a deletion to the series of a root. An undo reverts all of the session's requests at or below the hint's path. So
+// if a multi widens that path beyond the root, the series must not span a write that the session has made elsewhere.
+func (s *deleteSeries) extend(h *UndoHint, root string, w *write) {
+	h.extend(w)
+	if !subtree.IsWithin(h.Path, root) && s.lastOther > h.change.First {
+		*h = UndoHint{}
+		h.extend(w)
+	}
+}
+
 // addDeletion offers a series once it deletes a listed znode. If the series goes on to delete an ancestor, the hint grows to
 // that whole subtree: a znode cannot come back without its parent.
 func (f *hintFinder) addDeletion(s *deleteSeries, w *write, isListed bool) {
@@ -191,7 +205,7 @@ func (f *hintFinder) addDeletion(s *deleteSeries, w *write, isListed bool) {
 	top := -1 // the index of the highest root that the request deletes
 	for i, root := range f.roots {
 		if w.isWithin(root) {
-			s.within[i].extend(w)
+			s.extend(&s.within[i], root, w)
 		}
 		if slices.Contains(w.paths, root) {
 			top = i

@@ -69,6 +69,7 @@ func TestUndoHint_NamesTheLastChangeThatIsListed(t *testing.T) {
 		"the deletion of children": {script: "1 delete /a/x; 1 delete /a/y", query: below, want: "/a 0x2..0x3 deletion"},
 		"not after a pause":        {script: "1 delete /a/x; 1 wait; 1 delete /a/y", query: below, want: "/a/y 0x4 deletion"},
 		"not across a write":       {script: "1 delete /a/x; 1 set /a; 1 delete /a/y", query: below, want: "/a/y 0x4 deletion"},
+		"nor one that it covers":   {script: "1 delete /a/x; 1 create /c; 1 delete /a/y /b", query: below, want: "/ 0x4 deletion"},
 		"not of another session":   {script: "1 delete /a/x; 2 delete /a/y", query: below, want: "/a/y 0x3 deletion"},
 		"not before the range":     {script: "1 delete /a/x; 1 delete /a/y", query: Query{Path: "/a", Recursive: true, FromZxid: 3}, want: "/a/y 0x3 deletion"},
 		"not of an earlier znode":  {script: "1 delete /b; 2 create /b; 1 delete /b", query: Query{Path: "/b"}, want: "/b 0x4 deletion"},
