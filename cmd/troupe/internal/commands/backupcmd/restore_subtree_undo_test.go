@@ -5,6 +5,7 @@ package backupcmd
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -92,6 +93,35 @@ func TestUndo_LeavesLaterChangesAloneUnlessToldOtherwise(t *testing.T) {
 	cmdtest.Expect(t, 1, "by the session of", "restore", cfg, "--undo", change+"..0x999")
 	cmdtest.Expect(t, 2, "is later than", "restore", cfg, "--undo", "0x9..0x8")
 	cmdtest.Expect(t, 2, "cannot be combined with --undo", append(undo, "--as", "/copy")...)
+}
+
+func TestUndo_OverwritesOnlyWhatTheChangeHasAltered(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false", "forceSync=no")
+	ctx, c := wait.WithTimeout(t, cmdtest.Timeout), cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
+	const restricted = wire.PermAll &^ wire.PermDelete
+	var change wire.Zxid
+	for i, edits := range [][]leafEdit{
+		{{path: "/acl", data: "old", perms: wire.PermAll}, {path: "/data", data: "old", perms: wire.PermAll}},
+		{{path: "/acl", kind: editACL, perms: restricted}, {path: "/data", kind: editData, data: "bad"}},
+		{{path: "/acl", kind: editData, data: "later"}, {path: "/data", kind: editACL, perms: restricted}},
+	} {
+		_, err := c.Multi(ctx, edits[0].inMulti(), edits[1].inMulti())
+		require.NoError(t, err)
+		if i == 1 {
+			change = c.LastZxid()
+		}
+	}
+	undo := []string{"restore", cmdtest.ConfigOf(s), "--undo", change.String()}
+	cmdtest.Expect(t, 1, "2 conflicts", printedCommand(t, undo...)...)
+	cmdtest.Expect(t, 0, "2 overwritten", printedCommand(t, append(undo, "--overwrite")...)...)
+	want := map[string]leafState{
+		"/acl":  {exists: true, data: "later", perms: wire.PermAll},
+		"/data": {exists: true, data: "old", perms: restricted},
+	}
+	if got := readLeaves(ctx, t, c, []string{"/acl", "/data"}); !maps.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
 }
 
 // A mirror shows null data as a directory, and empty data as a file.

@@ -123,8 +123,9 @@ func (x *changeExtraction) addOwn(c *znode.Change) {
 		x.isChanged[i] = true
 	default:
 		undo.HasOtherKind = after.Kind != n.Kind
-		hasSameData := bytes.Equal(after.Data, n.Data) && (after.Data == nil) == (n.Data == nil)
-		x.isChanged[i] = undo.HasOtherKind || !hasSameData || !slices.Equal(*after.ACL, n.ACL)
+		undo.HasSameData = bytes.Equal(after.Data, n.Data) && (after.Data == nil) == (n.Data == nil)
+		undo.HasSameACL = slices.Equal(*after.ACL, n.ACL)
+		x.isChanged[i] = undo.HasOtherKind || !undo.HasSameData || !undo.HasSameACL
 	}
 }
 

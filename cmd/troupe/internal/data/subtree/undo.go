@@ -11,6 +11,9 @@ type Reversal struct {
 	WasDeleted bool `json:"deleted,omitempty"`
 	// HasOtherKind means that the change has replaced the znode by one of another kind.
 	HasOtherKind bool `json:"other_kind,omitempty"`
+	// HasSameData and HasSameACL mean that the change has altered only the other of the two.
+	HasSameData bool `json:"same_data,omitempty"`
+	HasSameACL  bool `json:"same_acl,omitempty"`
 	// IsChangedLater means that the log has a later write of the znode that is not part of the change. A Stat does not show
 	// a write between two requests of the change, or a create that was deleted again.
 	IsChangedLater bool `json:"changed_later,omitempty"`
@@ -41,6 +44,7 @@ func (p *Plan) planUndo(n *Node, live *state, up *parent) *parent {
 	case n.IsAboveSubtree, n.Kind == wire.Ephemeral:
 		return p.add(n, live, up)
 	}
+	n = withLaterWrites(n, live)
 	why := p.undoConflict(n, live, up)
 	switch {
 	case why == "" && r.WasCreated:
@@ -60,6 +64,23 @@ func (p *Plan) planUndo(n *Node, live *state, up *parent) *parent {
 	kept := *n // its children are restored all the same, and may need a higher sequence counter
 	kept.IsAboveSubtree = true
 	return p.add(&kept, live, up)
+}
+
+// withLaterWrites returns the node with the live data or ACL, if the change has not altered them. The undo of a setACL must not
+// cost a client its later setData, nor that of a setData lift a later restriction.
+func withLaterWrites(n *Node, live *state) *Node {
+	r := n.Reversal
+	if live.code != wire.OK || live.stat.Czxid != r.Czxid {
+		return n
+	}
+	wanted := *n
+	if r.HasSameData {
+		wanted.Data = live.data
+	}
+	if r.HasSameACL {
+		wanted.ACL = live.acl
+	}
+	return &wanted
 }
 
 // undoConflict returns why a znode must not be reverted, or "".
