@@ -79,6 +79,23 @@ func TestImport_ShowsDriftToAUserWhoMayOnlyRead(t *testing.T) {
 	cmdtest.Expect(t, 1, "Nothing was written", "import", dir, "--as", "/app", server)
 }
 
+func TestImport_KeepsEmptyDirectoriesAndEmptyFilesApart(t *testing.T) {
+	t.Parallel()
+	server := "--server=" + cmdtest.Foreground(t).Addr
+	for _, c := range []struct{ source, want map[string]string }{
+		{source: map[string]string{"a": "", "b": "", "c/zknode.data": "", "f": "1"}, want: map[string]string{"a": "", "b": "", "c/": "", "f": "1"}},
+		{source: map[string]string{"a/": "", "b/zknode.data": "", "c": "", "f": "1"}, want: map[string]string{"a/": "", "b/": "", "c": "", "f": "1"}},
+	} {
+		deploy, exported := []string{"import", directoryOf(t, c.source), "--as", "/app", server, "--overwrite", "--prune"}, t.TempDir()
+		cmdtest.Expect(t, 0, "0 conflicts", deploy...)
+		cmdtest.Expect(t, 0, "5 identical", append(deploy, "--dry-run", "--exit-code")...)
+		cmdtest.Expect(t, 0, "znodes of /app", "export", "--path", "/app", "--to", exported, server)
+		if got, want := filesOf(t, exported), filesOf(t, directoryOf(t, c.want)); !maps.Equal(got, want) {
+			t.Errorf("exported %q, want %q", got, want)
+		}
+	}
+}
+
 func testDeployment(t *testing.T, addr string) {
 	ctx, c, server := t.Context(), cmdtest.Dial(t, cmdtest.OptionsOf(addr)), "--server="+addr
 	deploy := func(status int, want, dir string, flags ...string) {

@@ -22,6 +22,8 @@ type Znode struct {
 	Data []byte // from Read, nil only for a directory without a DataFile
 	// IsFile is set by Read for a file, and not for a directory.
 	IsFile bool
+	// IsEmptyDir is set by Read for a directory below the top that has nothing, or only the empty DataFile for which Git tracks it.
+	IsEmptyDir bool
 }
 
 // FileError says which file cannot be mapped, and why.
@@ -104,6 +106,7 @@ func (r *reader) readDir(shown, resolved string) error {
 		}
 		entries = slices.Delete(entries, i, i+1)
 	}
+	self.IsEmptyDir = shown != "." && len(entries) == 0 && len(self.Data) == 0
 	if err := r.visit(self); err != nil {
 		return err
 	}

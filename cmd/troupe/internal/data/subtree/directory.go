@@ -16,7 +16,10 @@ import (
 func ReadDirectory(ctx context.Context, dir, root string) (Nodes, error) {
 	nodes, size := &table[Node, *Node]{spool: new(spool)}, int64(0)
 	err := dirtree.Read(dir, client.DefaultMaxFrame, func(z dirtree.Znode) error {
-		n := Node{Path: path.Join(root, z.Path), Data: z.Data, IsBareDirectory: z.Data == nil, isFile: z.IsFile}
+		n := Node{Path: path.Join(root, z.Path), Data: z.Data, IsBareDirectory: z.Data == nil, isFile: z.IsFile, isEmptyDir: z.IsEmptyDir}
+		if z.IsEmptyDir {
+			n.Data = nil
+		}
 		const overhead = 100 // so that links cannot multiply empty files without end
 		if size += int64(len(n.Path) + len(n.Data) + overhead); size > maxFileBytes {
 			return errors.New("the files exceed 1 GiB: import smaller directories")

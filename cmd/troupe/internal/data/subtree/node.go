@@ -45,15 +45,18 @@ type Node struct {
 	Reversal *Reversal
 
 	isFile      bool
+	isEmptyDir  bool
 	inheritsACL bool // the source has no ACL, so ACL is empty, or planning has derived it from the parent's
 }
 
-// hasData reports whether a znode's data are the node's. Null data pass for empty data, but they would turn a file into a directory.
+// hasData reports whether a znode's data are the node's. Null data pass for empty data, except in an undo, which is exact,
+// and where they tell an empty directory from an empty file.
 func (n *Node) hasData(live []byte) bool {
-	if n.Reversal != nil && (live == nil) != (n.Data == nil) { // an undo is exact
+	isExact := n.Reversal != nil || n.isFile || n.isEmptyDir
+	if isExact && (live == nil) != (n.Data == nil) {
 		return false
 	}
-	return bytes.Equal(live, n.Data) && (live != nil || !n.isFile)
+	return bytes.Equal(live, n.Data)
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }

@@ -308,6 +308,9 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 	self.sequence = p.conn.nextSequence(live.stat)
 	staged := len(n.ACL) > 0 && isStaging(live.acl, n.ACL)
 	comparesData := !n.IsBareDirectory || p.opts.Prune
+	if !p.opts.Prune || p.conn.serverIsKeeper { // the znode may keep its children, and Keeper has no null data
+		n.isEmptyDir = false
+	}
 	aclChanges := p.finalACLChanges.count
 	if !n.IsAboveSubtree {
 		p.planContent(n, live, comparesData && !n.hasData(live.data), !n.inheritsACL && !staged && !sameACL(live.acl, n.ACL))
@@ -347,6 +350,8 @@ func (p *Plan) planExisting(n *Node, live *state) *parent {
 func (p *Plan) planContent(n *Node, live *state, dataDiffer, aclDiffers bool) {
 	var what []string
 	switch {
+	case dataDiffer && n.isEmptyDir && len(live.data) == 0:
+		what = append(what, "data (empty now, null wanted for an empty directory)")
 	case dataDiffer && n.IsBareDirectory:
 		what = append(what, fmt.Sprintf("data (%d bytes now, and the directory has no %s)", len(live.data), dirtree.DataFile))
 	case dataDiffer && len(live.data)+len(n.Data) == 0:

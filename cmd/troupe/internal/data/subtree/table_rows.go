@@ -52,12 +52,14 @@ func (n *Node) encode(e *wire.Encoder) {
 	e.Bool(n.IsAboveSubtree)
 	e.Bool(n.IsBareDirectory)
 	e.Bool(n.isFile)
+	e.Bool(n.isEmptyDir)
 	e.Bool(n.inheritsACL)
 }
 
 func (n *Node) decode(path string, d *wire.Decoder) {
 	*n = Node{Path: path, Data: d.Buffer(), ACL: decodeACL(d), Kind: wire.NodeKind(d.Int32()), Version: d.Int32(), Aversion: d.Int32(), NextSequence: d.Int32(),
-		Line: int(d.Int32()), TTL: d.Int64(), Czxid: wire.Zxid(d.Int64()), IsAboveSubtree: d.Bool(), IsBareDirectory: d.Bool(), isFile: d.Bool(), inheritsACL: d.Bool()}
+		Line: int(d.Int32()), TTL: d.Int64(), Czxid: wire.Zxid(d.Int64()), IsAboveSubtree: d.Bool(), IsBareDirectory: d.Bool(), isFile: d.Bool(),
+		isEmptyDir: d.Bool(), inheritsACL: d.Bool()}
 }
 
 // afterDescendants ends the key of a deletion, which then sorts after the deletions of the znode's children. No name has this byte.
