@@ -48,11 +48,11 @@ content, the file stays as it is; with --once, the exit status is then 1. A relo
 command that fails is run again, also after a restart of this command. If the servers
 have older data than this command has seen, it leaves the file, and exits with status 1.
 
-A FILE that is a directory, or ends with a slash, gets the subtree, as from 'troupe
-export'. It shows only states that the subtree has had, and all its files change at
-once: as in a Kubernetes volume, its entries are links into ..data. It stays as it is
-while it has a file that no mirror wrote, or while a znode is unreadable. --check gets
-a directory, and the rest applies as to a file.
+A FILE that is a directory, or ends with a slash, gets the subtree, including its
+ephemeral znodes. It shows only states that the subtree has had, and all its files
+change at once: as in a Kubernetes volume, its entries are links into ..data. It stays
+as it is while it has a file that no mirror wrote, or while a znode is unreadable.
+--check gets a directory, and the rest applies as to a file.
 
 With --instances the file has one sorted line for each child of PATH: the child's data,
 or its name if it has no data. --template sets the line, as a Go template with the
