@@ -159,6 +159,18 @@ func TestUndo_BringsBackAContainerThatTheServerHasRemoved(t *testing.T) {
 	}
 }
 
+func TestUndo_BringsBackAnExpiredZnode(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false", "extendedTypesEnabled=true", "znode.container.checkIntervalMs=50")
+	ctx, c := wait.WithTimeout(t, cmdtest.Timeout), cmdtest.Dial(t, cmdtest.OptionsOf(s.Addr))
+	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "create", "-t", "1", "/lease", "holder")
+	wait.Within(t, cmdtest.Timeout, "the znode has expired", func() bool {
+		_, err := c.Exists(ctx, "/lease", false)
+		return errors.Is(err, wire.NoNode)
+	})
+	cmdtest.Expect(t, 0, "Applied: 1 created", append(printedCommand(t, "log", "/lease", cmdtest.ConfigOf(s)), "--apply")...)
+}
+
 func TestRestoreSubtree_IsDisabledByTheZooCfgOfTheEnvironment(t *testing.T) {
 	t.Parallel()
 	s := cmdtest.Foreground(t, cmdtest.AdminPort(t), "admin.serverAddress=127.0.0.1", "admin.restore.enabled=false")

@@ -37,7 +37,8 @@ type write struct {
 	*schema.Record
 	before     wire.Zxid // zxid of the preceding transaction
 	paths      []string
-	isDeletion bool
+	isDeletion bool // by a client
+	isExpiry   bool // of a TTL znode
 	isReplayed bool
 }
 
@@ -96,7 +97,8 @@ func (f *hintFinder) addEvaluated(r *schema.Record, before wire.Zxid, tree znode
 	for i := range txn.Changes {
 		if c := &txn.Changes[i]; c.Node.Kind != wire.Ephemeral && backup.TouchesContent(tree, c) {
 			w.paths = append(w.paths, c.Path)
-			w.isDeletion = w.isDeletion && c.Kind == znode.ChangeDelete
+			w.isExpiry = r.Op == wire.OpDeleteContainer && c.Node.Kind == wire.TTL
+			w.isDeletion = w.isDeletion && c.Kind == znode.ChangeDelete && !w.isExpiry
 		}
 	}
 	f.add(&w)
@@ -129,7 +131,8 @@ func (f *hintFinder) add(w *write) {
 	if w.Op == wire.OpCloseSession {
 		delete(f.series, w.Session)
 	}
-	if len(w.paths) == 0 || w.Session == 0 {
+	// The server would remove an empty container again. The undo of its last child's deletion brings it back.
+	if len(w.paths) == 0 || w.Session == 0 && !w.isExpiry {
 		return
 	}
 	isListed := f.hasRecord(w.Record) && slices.ContainsFunc(w.paths, f.hasPath)
