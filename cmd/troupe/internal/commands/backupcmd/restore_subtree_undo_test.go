@@ -95,6 +95,17 @@ func TestUndo_LeavesLaterChangesAloneUnlessToldOtherwise(t *testing.T) {
 	cmdtest.Expect(t, 2, "cannot be combined with --undo", append(undo, "--as", "/copy")...)
 }
 
+func TestUndo_ReportsARecreatedParentAsAConflict(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false", "forceSync=no")
+	for _, command := range []string{"create /app old", "create /app/child", "deleteall /app"} {
+		cmdtest.Expect(t, 0, "", append([]string{"cli", "--server", s.Addr}, strings.Fields(command)...)...)
+	}
+	undo := printedCommand(t, "log", "/app", cmdtest.ConfigOf(s))
+	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "create", "/app", "new")
+	cmdtest.Expect(t, 1, "Applied: 1 created, 0 overwritten, 1 conflicts", printedCommand(t, undo...)...)
+}
+
 func TestUndo_OverwritesOnlyWhatTheChangeHasAltered(t *testing.T) {
 	t.Parallel()
 	s := cmdtest.Foreground(t, "admin.enableServer=false", "forceSync=no")

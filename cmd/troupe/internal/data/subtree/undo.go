@@ -86,6 +86,7 @@ func withLaterWrites(n *Node, live *state) *Node {
 // undoConflict returns why a znode must not be reverted, or "".
 func (p *Plan) undoConflict(n *Node, live *state, up *parent) string {
 	r, missing := n.Reversal, live.code == wire.NoNode
+	isApproved := p.approved.writes() && !p.approved.Skip // a plan also raises the sequence counter of a znode in conflict
 	switch {
 	case live.code == wire.NoAuth:
 		return "it exists, and its ACL forbids reading it"
@@ -95,7 +96,7 @@ func (p *Plan) undoConflict(n *Node, live *state, up *parent) string {
 		return "the change has replaced it by a znode of another kind: delete that first, and add --overwrite"
 	case missing && up.blocked:
 		return "its parent is missing, and is not restored"
-	case p.opts.Overwrite, p.approved.writes(): // the conditions of an earlier plan take over, and allow for an interrupted run
+	case p.opts.Overwrite, isApproved: // the conditions of an earlier plan take over, and allow for an interrupted run
 		return ""
 	case missing && !r.WasDeleted:
 		return "a later request has deleted it"
