@@ -128,6 +128,25 @@ func TestStageCopy_LeavesTheOriginal(t *testing.T) {
 	}
 }
 
+func TestStageCopy_CopiesHardLinkedTablesOnce(t *testing.T) {
+	cfg := layout(t, "data/troupe.before/table=a data/troupe.before/checkpoint.1/ log/troupe.before/")
+	in := func(name string) string { return filepath.Join(cfg.DataDir, name) }
+	require.NoError(t, os.Link(in("troupe.before/table"), in("troupe.before/checkpoint.1/table")))
+	require.NoError(t, StageCopy(cfg, "troupe.before"))
+	stat := func(name string) fs.FileInfo {
+		info, err := os.Stat(in(name))
+		require.NoError(t, err)
+		return info
+	}
+	staged := stat(StagingDir + "/troupe/table")
+	if !os.SameFile(staged, stat(StagingDir+"/troupe/checkpoint.1/table")) {
+		t.Error("the kept checkpoint has a second copy of the table")
+	}
+	if os.SameFile(staged, stat("troupe.before/table")) {
+		t.Error("the copy is a hard link to the original")
+	}
+}
+
 func TestCreate_WithoutAutocreateTakesAMissingDirectoryForAnUnmountedVolume(t *testing.T) {
 	for entries, starts := range map[string]bool{
 		"":                               false,
@@ -158,11 +177,12 @@ func TestHasDatabases_TakesDoubtForData(t *testing.T) {
 }
 
 func TestReturnToOwner_ChangesOnlyRootsOwnFiles(t *testing.T) {
-	cfg := layout(t, "data/troupe/state/file data/troupe/others outside")
+	cfg := layout(t, "data/troupe/state/file data/troupe/state/table data/troupe/others outside")
 	outside := filepath.Join(filepath.Dir(cfg.DataDir), "outside")
 	in := func(name string) string { return filepath.Join(cfg.StateDir(), name) }
 	require.NoError(t, os.Link(outside, in("link")))
 	require.NoError(t, os.Symlink(outside, in("symlink")))
+	require.NoError(t, os.Link(in("state/table"), in("state/kept"))) // as in a kept checkpoint
 	self := os.Geteuid()
 	owner, other := self, self // only root can give files away
 	if self == 0 {
@@ -171,7 +191,7 @@ func TestReturnToOwner_ChangesOnlyRootsOwnFiles(t *testing.T) {
 		require.NoError(t, os.Chown(in("others"), other, other))
 	}
 	require.NoError(t, ReturnToOwner(cfg)) // dataLogDir is missing
-	for path, want := range map[string]int{in(""): owner, in("state"): owner, in("state/file"): owner, in("others"): other, outside: self} {
+	for path, want := range map[string]int{in(""): owner, in("state"): owner, in("state/file"): owner, in("state/table"): owner, in("others"): other, outside: self} {
 		info, err := os.Stat(path)
 		require.NoError(t, err)
 		if got := int(info.Sys().(*syscall.Stat_t).Uid); got != want {
