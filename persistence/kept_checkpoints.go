@@ -145,7 +145,9 @@ func (s *Store) enforceBudget(p *openPair) {
 	}
 }
 
-// isShortOfSpace reports whether the log or a compaction may soon find the disk full.
+// IsShortOfSpace reports whether the log or a compaction of a watched Store may soon find the disk full.
+func (s *Store) IsShortOfSpace() bool { return s.watched.Load() && s.isShortOfSpace(s.active.Load()) }
+
 func (s *Store) isShortOfSpace(p *openPair) bool {
 	isShort := func(dir string, need int64) bool {
 		free, err := s.o.free(dir)
@@ -159,7 +161,7 @@ func (s *Store) isShortOfSpace(p *openPair) bool {
 func (s *Store) ReclaimSpace() {
 	p := s.active.Load()
 	s.o.deleted.FreeReleased()
-	if !s.watched.Load() || !s.isShortOfSpace(p) {
+	if !s.IsShortOfSpace() {
 		return
 	}
 	if s.o.deleted.Revoke() > 0 && !s.isShortOfSpace(p) {

@@ -16,7 +16,7 @@ type retention struct {
 	// written since its last record.
 	always int64
 	// sincePreviousCheckpoint limits the records between the last two checkpoints, which are far apart if a compaction
-	// has delayed the last one.
+	// has delayed the last one. A disk that is short of space keeps none of them beyond always.
 	sincePreviousCheckpoint int64
 	// pinned limits the records for a learner that is sent a snapshot. If the data are larger, their size is the limit:
 	// a learner can catch up only if less than that is written while it receives them. The same limit applies to the
@@ -31,13 +31,14 @@ var defaultRetention = retention{always: minRetainedLogBytes, sincePreviousCheck
 // RetainingLog is a store's active log, as the log actor uses it. It is trimmed according to a retention.
 type RetainingLog struct {
 	*persistence.Store
-	keep          retention
-	hasCheckpoint atomic.Bool // there is a checkpoint
+	keep           retention
+	hasCheckpoint  atomic.Bool // there is a checkpoint
+	isShortOfSpace func() bool
 }
 
 // NewRetainingLog returns the log of recovered data.
 func NewRetainingLog(m *Data) *RetainingLog {
-	l := &RetainingLog{Store: m.Store, keep: defaultRetention}
+	l := &RetainingLog{Store: m.Store, keep: defaultRetention, isShortOfSpace: m.IsShortOfSpace}
 	l.hasCheckpoint.Store(m.CheckpointZxid > 0)
 	return l
 }
@@ -47,7 +48,11 @@ func (l *RetainingLog) Trim(below wire.Zxid) error {
 	l.hasCheckpoint.Store(true)
 	log := l.Log()
 	state := l.Snapshot()
-	below = max(below, min(state.DurableZxid()+1, log.TrimLimit(l.keep.sincePreviousCheckpoint)))
+	maxCovered := l.keep.sincePreviousCheckpoint
+	if l.isShortOfSpace() {
+		maxCovered = l.keep.always
+	}
+	below = max(below, min(state.DurableZxid()+1, log.TrimLimit(maxCovered)))
 	below = min(below, log.TrimLimit(l.keep.always))
 	maxPinned := max(l.keep.pinned, state.LiveBytes())
 	log.AdvancePins(log.TrimLimit(maxPinned))

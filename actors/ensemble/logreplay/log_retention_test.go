@@ -143,3 +143,16 @@ func TestRetainingLog_DropsWhatALateCheckpointCovers(t *testing.T) {
 		t.Errorf("the log has %d records after the checkpoint, want about 64", l.records())
 	}
 }
+
+func TestRetainingLog_KeepsOnlyTheMinimumOnASmallDisk(t *testing.T) {
+	l := newSmallLog(t)
+	l.keep.sincePreviousCheckpoint = 256 << 10
+	l.isShortOfSpace = func() bool { return true }
+	l.write(10)
+	l.checkpoint(0)
+	l.write(200)
+	l.checkpoint(0)
+	if got := l.records(); got < 32*3/4 || got > 32+segmentSlack {
+		t.Errorf("the log has %d records after the checkpoint, want about 32", got)
+	}
+}
