@@ -32,6 +32,9 @@ const (
 	// maxCapturedBytes bounds the memory of a checkpoint, in which a znode takes capturedOverhead besides its path and data.
 	maxCapturedBytes = 32 << 20
 	capturedOverhead = 160
+	// memoryPerDirtyNode lowers that bound under a small memory limit, where a checkpoint of 100,000 small znodes would make
+	// the server full. A limit of 128 MiB allows 32,768 changed znodes.
+	memoryPerDirtyNode = 4 << 10
 	// maxCreatedOrDeleted keeps a checkpoint small if waiting saves nothing: such changes do not overwrite each other.
 	maxCreatedOrDeleted = 40_000
 	// maxSessions bounds the pause in which the tree captures the changed sessions.
@@ -55,22 +58,30 @@ const (
 // payoff is how many times its own cost a checkpoint must save a start.
 const payoff = 10
 
-// IsDue reports whether a checkpoint is due. That is so once it reaches a bound, or else after snapCount records. If snapCount
+// Policy decides when a checkpoint is due.
+type Policy struct {
+	SnapCount   int
+	MemoryLimit int64 // of the process, in bytes; 0 if there is none
+}
+
+// IsDue reports whether a checkpoint is due. That is so once it reaches a bound, or else after SnapCount records. If SnapCount
 // is 0, a checkpoint is due once it saves a start much more time than it takes. So writes to a few znodes are checkpointed often,
 // and writes to many znodes as late as the bounds allow.
-func IsDue(r Replay, dirty znode.DirtyStats, snapCount int) bool {
+func (p Policy) IsDue(r Replay, dirty znode.DirtyStats) bool {
 	switch {
 	case r.Bytes >= maxLogBytes:
 		return true
 	case dirty.Bytes+capturedOverhead*int64(dirty.Nodes) >= maxCapturedBytes:
 		return true
+	case p.MemoryLimit > 0 && memoryPerDirtyNode*int64(dirty.Nodes) >= p.MemoryLimit:
+		return true
 	case dirty.CreatedOrDeleted >= maxCreatedOrDeleted, dirty.Sessions >= maxSessions:
 		return true
 	}
 	saved := replayTime(r, dirty)
-	if snapCount > 0 {
-		hasLargeRecords := dirty.Changes > 2*snapCount // a create changes two znodes
-		return r.Records >= snapCount || hasLargeRecords && saved >= maxReplayTime
+	if p.SnapCount > 0 {
+		hasLargeRecords := dirty.Changes > 2*p.SnapCount // a create changes two znodes
+		return r.Records >= p.SnapCount || hasLargeRecords && saved >= maxReplayTime
 	}
 	return saved >= min(payoff*writeTime(dirty), maxReplayTime)
 }

@@ -15,6 +15,7 @@ type load struct {
 	valueBytes int
 	ops        int // changes in a record
 	snapCount  int
+	memoryMiB  int64
 }
 
 // recordsUntilDue counts as the tree does.
@@ -22,7 +23,8 @@ func (l load) recordsUntilDue() int {
 	var r Replay
 	var dirty znode.DirtyStats
 	record := &schema.Record{Body: make([]byte, l.ops*(30+l.valueBytes))}
-	for !IsDue(r, dirty, l.snapCount) {
+	policy := Policy{SnapCount: l.snapCount, MemoryLimit: l.memoryMiB << 20}
+	for !policy.IsDue(r, dirty) {
 		r.Add(record)
 		dirty.Changes += l.ops
 		dirty.ChangedBytes += int64(l.ops * l.valueBytes)
@@ -44,6 +46,8 @@ func TestIsDue(t *testing.T) {
 		"a few znodes are checkpointed often":   {load: load{keys: 10, valueBytes: 100, ops: 1}, least: 20_000, most: 60_000},
 		"many znodes are bounded by the replay": {load: load{keys: 100_000, valueBytes: 100, ops: 1}, least: 150_000, most: 200_000},
 		"a huge tree is bounded by memory":      {load: load{keys: 10_000_000, ops: 1}, least: 100_000, most: 200_000},
+		"a small memory limit":                  {load: load{keys: 100_000, valueBytes: 100, ops: 1, memoryMiB: 116}, least: 25_000, most: 30_000},
+		"an ample memory limit":                 {load: load{keys: 100_000, valueBytes: 100, ops: 1, memoryMiB: 460}, least: 150_000, most: 200_000},
 		"multis count by their changes":         {load: load{keys: 100_000, ops: 1000}, least: 300, most: 1000},
 		"creates gain nothing from waiting":     {load: load{valueBytes: 100, ops: 1}, least: 40_000, most: 40_000},
 		"overwritten large values fill the log": {load: load{keys: 20, valueBytes: 1 << 20, ops: 1}, least: 96, most: 96},
@@ -57,7 +61,7 @@ func TestIsDue(t *testing.T) {
 			t.Errorf("%s: due after %d records, want %d to %d", name, got, c.least, c.most)
 		}
 	}
-	if !IsDue(Replay{Records: 25_000}, znode.DirtyStats{Sessions: 25_000}, 0) {
+	if !(Policy{}).IsDue(Replay{Records: 25_000}, znode.DirtyStats{Sessions: 25_000}) {
 		t.Error("no checkpoint is due after 25,000 new sessions")
 	}
 }

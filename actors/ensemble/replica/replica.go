@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/checkpoint"
+	"troupe/actors/data/memory"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
@@ -221,8 +222,9 @@ func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Optio
 			onGuessable = func(n int) { r.o.State.GuessableSessions.Store(int64(n)) }
 		}
 		t := tree.New(tree.Options{
-			Tree: m.Tree, Replayed: m.Replayed, CheckpointWriter: saver, SnapCount: cfg.SnapCount,
-			ApacheDigest: r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, Events: r.o.Events, OnApplied: r.onAppliedFunc(m),
+			Tree: m.Tree, Replayed: m.Replayed, CheckpointWriter: saver,
+			CheckpointPolicy: checkpoint.Policy{SnapCount: cfg.SnapCount, MemoryLimit: memory.GoMemoryLimit()},
+			ApacheDigest:     r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, Events: r.o.Events, OnApplied: r.onAppliedFunc(m),
 			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
 			ConfigFilter: cfg.ConfigZnodeFilter(), Expiries: r.o.Metrics.Expiries, OnGuessableSessions: onGuessable,
 			Keeper: responder.KeeperInfo{

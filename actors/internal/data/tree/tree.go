@@ -30,9 +30,9 @@ const changesPerChunk = 1500
 // Options configure the tree actor.
 type Options struct {
 	Tree              *znode.Tree
-	Replayed          checkpoint.Replay  // the records in the tree that are not in the last checkpoint
-	CheckpointWriter  *actor.PID         // nil if no checkpoint is ever due
-	SnapCount         int                // see checkpoint.IsDue
+	Replayed          checkpoint.Replay // the records in the tree that are not in the last checkpoint
+	CheckpointWriter  *actor.PID        // nil if no checkpoint is ever due
+	CheckpointPolicy  checkpoint.Policy
 	Flags             schema.RecordFlags // settings that affect how records are applied, such as skipACL
 	Log               zerolog.Logger
 	Events            *event.Bus
@@ -270,7 +270,7 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 }
 
 func (t *Tree) checkpointDue() bool {
-	return t.o.CheckpointWriter != nil && checkpoint.IsDue(t.sinceCheckpoint, t.o.Tree.DirtyStats(), t.o.SnapCount)
+	return t.o.CheckpointWriter != nil && t.o.CheckpointPolicy.IsDue(t.sinceCheckpoint, t.o.Tree.DirtyStats())
 }
 
 func (t *Tree) captureChunk(c actor.Context) {

@@ -30,7 +30,7 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 		behind int
 		due    bool
 	}{{89, false}, {90, true}} {
-		tree := New(Options{Tree: znode.New(), Replayed: checkpoint.Replay{Records: c.behind}, CheckpointWriter: saver, SnapCount: 100, Log: zerolog.Nop()})
+		tree := New(Options{Tree: znode.New(), Replayed: checkpoint.Replay{Records: c.behind}, CheckpointWriter: saver, CheckpointPolicy: checkpoint.Policy{SnapCount: 100}, Log: zerolog.Nop()})
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree }))
 		system.Root.Send(pid, &Commit{Records: records})
 		if err := system.Root.PoisonFuture(pid).Wait(); err != nil { // the actor stops after it has handled the records
@@ -52,7 +52,7 @@ func TestTree_ReplayedBytesCountTowardsNextCheckpoint(t *testing.T) {
 // TestTree_ManyChangedZnodesTriggerACheckpoint: a few records that change many znodes make a checkpoint due.
 func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 	content := znode.New()
-	tree := New(Options{Tree: content, CheckpointWriter: new(actor.PID), SnapCount: 100, Log: zerolog.Nop()})
+	tree := New(Options{Tree: content, CheckpointWriter: new(actor.PID), CheckpointPolicy: checkpoint.Policy{SnapCount: 100}, Log: zerolog.Nop()})
 	for round, due := range []bool{false, true} {
 		m := &wire.Multi{}
 		for i := range 21_000 {
@@ -86,7 +86,7 @@ func TestTree_CheckpointWaitsForTheEndOfALargeTransaction(t *testing.T) {
 	}
 	var e wire.Encoder
 	e.EncodeRequest(m)
-	tree := New(Options{Tree: znode.New(), CheckpointWriter: saver, SnapCount: 1, Log: zerolog.Nop()})
+	tree := New(Options{Tree: znode.New(), CheckpointWriter: saver, CheckpointPolicy: checkpoint.Policy{SnapCount: 1}, Log: zerolog.Nop()})
 	system.Root.Send(system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree })), &Commit{Records: []schema.Record{
 		{Zxid: 1, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpNewEpoch},
 		{Zxid: 2, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()},
