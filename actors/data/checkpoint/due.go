@@ -39,8 +39,8 @@ const (
 	maxCreatedOrDeleted = 40_000
 	// maxSessions bounds the pause in which the tree captures the changed sessions.
 	maxSessions = 25_000
-	// maxReplayTime bounds a start. It allows about 190,000 small writes, and fewer of larger records.
-	maxReplayTime = 500 * time.Millisecond
+	// maxReplayTime keeps a start twice as fast as ZooKeeper's. It allows about 150,000 small writes, and fewer of larger records.
+	maxReplayTime = 400 * time.Millisecond
 )
 
 // These estimate the time of a replay and of a checkpoint, including its share of the compactions. They are constants, so that

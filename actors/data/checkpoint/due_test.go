@@ -44,18 +44,18 @@ func TestIsDue(t *testing.T) {
 		least, most int
 	}{
 		"a few znodes are checkpointed often":   {load: load{keys: 10, valueBytes: 100, ops: 1}, least: 20_000, most: 60_000},
-		"many znodes are bounded by the replay": {load: load{keys: 100_000, valueBytes: 100, ops: 1}, least: 150_000, most: 200_000},
+		"many znodes are bounded by the replay": {load: load{keys: 100_000, valueBytes: 100, ops: 1}, least: 140_000, most: 160_000},
 		"a huge tree is bounded by memory":      {load: load{keys: 10_000_000, ops: 1}, least: 100_000, most: 200_000},
 		"a small memory limit":                  {load: load{keys: 100_000, valueBytes: 100, ops: 1, memoryMiB: 116}, least: 25_000, most: 30_000},
-		"an ample memory limit":                 {load: load{keys: 100_000, valueBytes: 100, ops: 1, memoryMiB: 460}, least: 150_000, most: 200_000},
-		"multis count by their changes":         {load: load{keys: 100_000, ops: 1000}, least: 300, most: 1000},
+		"an ample memory limit":                 {load: load{keys: 100_000, valueBytes: 100, ops: 1, memoryMiB: 460}, least: 140_000, most: 160_000},
+		"multis count by their changes":         {load: load{keys: 100_000, ops: 1000}, least: 240, most: 800},
 		"creates gain nothing from waiting":     {load: load{valueBytes: 100, ops: 1}, least: 40_000, most: 40_000},
 		"overwritten large values fill the log": {load: load{keys: 20, valueBytes: 1 << 20, ops: 1}, least: 96, most: 96},
 		"new large values fill the memory":      {load: load{keys: 1000, valueBytes: 1 << 20, ops: 1}, least: 32, most: 32},
 		"a low snapCount":                       {load: load{keys: 100_000, ops: 1, snapCount: 2}, least: 2, most: 2},
 		"a high snapCount":                      {load: load{keys: 10, ops: 1, snapCount: 700_000}, least: 700_000, most: 700_000},
 		"a snapCount beyond the log's bound":    {load: load{keys: 10, valueBytes: 914, ops: 1, snapCount: 1 << 30}, least: 96 << 10, most: 96 << 10},
-		"multis under a snapCount":              {load: load{keys: 100_000, ops: 1000, snapCount: 100_000}, least: 300, most: 1000},
+		"multis under a snapCount":              {load: load{keys: 100_000, ops: 1000, snapCount: 100_000}, least: 240, most: 800},
 	} {
 		if got := c.load.recordsUntilDue(); got < c.least || got > c.most {
 			t.Errorf("%s: due after %d records, want %d to %d", name, got, c.least, c.most)
