@@ -40,6 +40,9 @@ const maxParts = 1024
 
 // WriteParts writes the concatenation of parts with one system call, and returns how many bytes the socket has accepted.
 func WriteParts(fd uintptr, parts [][]byte) (int, error) {
+	if len(parts) == 0 { // macOS would return EINVAL
+		return 0, nil
+	}
 	n, err := unix.Writev(int(fd), parts[:min(len(parts), maxParts)])
 	switch {
 	case err == nil:
