@@ -111,6 +111,9 @@ func (r *readIndex) startRound(out []Effect) []Effect {
 
 func (r *readIndex) onVerifyLeaderAck(n *learner, m *peermsg.VerifyLeaderAck, out []Effect) []Effect {
 	n.confirmedRound = max(n.confirmedRound, m.Round)
+	if n.hasSkippedRound && r.inProgress() {
+		out = r.ask(n, out)
+	}
 	return r.reconfig.proposeChange(r.answerVerified(out))
 }
 
@@ -143,9 +146,28 @@ func (r *readIndex) continueRound(out []Effect) []Effect {
 		return out
 	}
 	for _, id := range r.joinOrder {
-		if n := r.learners[id]; n.isVoter && n.stage == stageServing && n.confirmedRound < r.round {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: r.round}})
-		}
+		out = r.ask(r.learners[id], out)
 	}
 	return r.answerVerified(out)
+}
+
+// maxRoundLag is how many verified rounds a voter may have left unacknowledged, and still get overlapping rounds.
+const maxRoundLag = 16
+
+// ask asks a voter to acknowledge the latest round, unless it has done so. A round must be in progress.
+//
+// A voter that lags behind the quorum gets one round at a time. The faster voters set the pace, and 3,000 rounds a second
+// would fill a link of 2 Mbit/s, so that the voter's proposals wait, and the queue on this server grows.
+func (r *readIndex) ask(n *learner, out []Effect) []Effect {
+	if !n.isVoter || n.stage != stageServing || n.confirmedRound >= r.round {
+		return out
+	}
+	lags := n.confirmedRound+maxRoundLag+1 < r.waiting[0].round
+	hasBacklog := n.link.Delay > 0 // the rounds then bypass the backlog and do not lag, but still add to it
+	n.hasSkippedRound = (lags || hasBacklog) && n.confirmedRound < n.askedRound
+	if n.hasSkippedRound {
+		return out
+	}
+	n.askedRound = r.round
+	return append(out, Send{n.id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: r.round}})
 }

@@ -3,7 +3,9 @@ package zab
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"troupe/cluster/backlog"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -129,6 +131,45 @@ func TestSync_WaitsForItsOwnRoundOnly(t *testing.T) {
 	r.acknowledges(2, second).wantAnswered("second", "third")
 	r.step(Flush{}).wantAnswered()
 	r.acknowledges(3, second).wantAnswered()
+}
+
+// asked returns the round that the last step has asked a server to acknowledge, or 0.
+func (r *leaderFixture) asked(id wire.ServerID) uint64 {
+	if m, ok := told[*peermsg.VerifyLeader](r.out, id); ok {
+		return m.Round
+	}
+	return 0
+}
+
+func TestSync_AsksALaggingVoterForOneRoundAtATime(t *testing.T) {
+	r := leaderOfFive(t)
+	var lastAsked, round uint64
+	for range 100 {
+		round = r.step(Sync{Token: "by server 2"}).asked(2)
+		lastAsked = max(lastAsked, r.asked(3))
+		r.acknowledges(2, round).wantAnswered("by server 2")
+	}
+	wantEqual(t, "rounds sent to a silent voter", lastAsked, maxRoundLag+1)
+
+	round = r.step(Sync{Token: "by server 3"}).asked(2) // server 2 has failed
+	wantEqual(t, "round after an early acknowledgement", r.acknowledges(3, 1).asked(3), 0)
+	wantEqual(t, "round after the last acknowledgement", r.acknowledges(3, lastAsked).asked(3), round)
+	wantEqual(t, "round after a copy of it", r.acknowledges(3, lastAsked).asked(3), 0)
+	r.acknowledges(3, round).wantAnswered("by server 3")
+
+	for range 100 { // distance alone is no lag
+		round++
+		r.step(Sync{Token: "overlapping"})
+		wantEqual(t, "round after catching up", max(r.asked(3), r.step(Flush{}).asked(3)), round)
+	}
+}
+
+func TestSync_AsksForOneRoundAtATimeOnALinkWithABacklog(t *testing.T) {
+	r := leaderOfFive(t).step(LinkBacklog{Peer: 3, Estimate: backlog.Estimate{Delay: time.Second}})
+	wantEqual(t, "first round", r.step(Sync{Token: "first"}).asked(3), 1)
+	wantEqual(t, "overlapping round", r.step(Sync{Token: "second"}).step(Flush{}).asked(3), 0)
+	wantEqual(t, "round after the acknowledgement", r.acknowledges(3, 1).asked(3), 2)
+	r.acknowledges(3, 2).wantAnswered("second")
 }
 
 func TestSync_CountsAnAcknowledgementForEarlierRoundsButNotForLaterOnes(t *testing.T) {
