@@ -157,7 +157,10 @@ func TestLostWrites_ThePageGetsEveryValueBack(t *testing.T) {
 				t.Errorf("%d writes are listed, want %d committed ones:\n%s", got, len(lost.values), listing)
 			}
 			for name, value := range lost.values {
-				if !regexp.MustCompile(fmt.Sprintf(` ok +/app%s .*\n(    old: .*\n)?    new: %q`, name, value)).MatchString(listing) {
+				// The log was trimmed without a kept checkpoint, so the requests before the last checkpoint have no result.
+				replayed := fmt.Sprintf(` ok +/app%s .*\n(    old: .*\n)?    new: %q`, name, value)
+				requested := fmt.Sprintf(` - +/app(%s|/job-\?{10}) .*\n    requested: %q`, name, value)
+				if !regexp.MustCompile(replayed + "|" + requested).MatchString(listing) {
 					t.Errorf("the listing lacks %s = %s:\n%s", name, value, listing)
 				}
 			}
