@@ -14,6 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/internal/commands/cmdtest"
+	"troupe/cmd/troupe/internal/data/backup"
 )
 
 // startSite runs the servers of a new site at 127.0.0.1 to 127.0.0.3, with free ports. It returns the super user's context, and
@@ -91,7 +92,10 @@ func TestContext_LogUndoBackupAndCompareWorkWhileAServerIsDown(t *testing.T) {
 		onServer := run(env, "", "log /app --below --values "+configs[1])
 		return strings.HasPrefix(onServer, rows(history))
 	})
-	run(env, "3 to create", "restore --context "+context+" --from backup --path /app --zxid "+undo[strings.LastIndex(undo, " ")+1:])
+	first, _, _ := strings.Cut(undo[strings.LastIndex(undo, " ")+1:], "..")
+	deletion, err := backup.ParseZxid(first)
+	require.NoError(t, err)
+	run(env, "3 to create", fmt.Sprintf("restore --context %s --from backup --path /app --zxid %v", context, deletion-1))
 	run(env, "Applied: 3 created", printed(run(env, "3 to create", undo))) // in a shell without the variable
 	run(env, "newer-than-the-backup", "cli --context "+context+" get /app/late")
 

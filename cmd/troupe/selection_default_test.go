@@ -14,7 +14,7 @@ import (
 // An invalid value shows that a command consults a variable, without running the command.
 func TestDefaultServer_EveryCommandConsultsBothVariables(t *testing.T) {
 	t.Parallel()
-	export, err := filepath.Abs("data/subtree/testdata/sample.yaml")
+	export, err := filepath.Abs("internal/data/subtree/testdata/sample.yaml")
 	require.NoError(t, err)
 	f := fixture{placeholders: []string{"LEADER", "3", "EXPORT", export}}
 	for name, c := range serverCommands {
