@@ -66,7 +66,7 @@ var knownBugs = []knownBug{
 
 // seedsIn is the number of seeds that CI runs for each scenario that has its own test. TestSim spreads a thousand seeds
 // over the other scenarios.
-var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 20, StaleDisk: 40,
+var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 60, StaleDisk: 40,
 	Reconfiguring: 40, ChangedQuorumWeights: 40, LogGaps: 20, InterruptedSyncs: 40}
 
 // inCI returns the seeds that CI runs in a scenario.

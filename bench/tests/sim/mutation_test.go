@@ -37,7 +37,7 @@ var detectedBy = map[PlantedBug]Options{
 	ServeReadsEarly:               {Seed: 7},
 	ForgetLocalSessions:           {Seed: 18, Scenario: DeposedLeader},
 	IgnoreEpochHistory:            {Seed: 1, Scenario: StaleDisk},
-	BootstrapWithoutWaiting:       {Scenario: MajorityWiped},
+	BootstrapWithoutWaiting:       {Seed: 50, Scenario: MajorityWiped},
 	VoteWithTruncatedLog:          {Seed: 5, Scenario: DiskCorruption},
 	RepairWithoutQuorum:           {Seed: 2, Scenario: DamagedMajority},
 	AcceptLossOnAnyServer:         {Seed: 5, Scenario: DamagedMajority},

@@ -230,7 +230,7 @@ func TestSim_LeadershipTransfersSurviveCrashes(t *testing.T) {
 // data.
 func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
-	for seed := first; seed < first+scenarioSeeds(t, 5, 20); seed++ {
+	for seed := first; seed < first+scenarioSeeds(t, 5, 60); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: MajorityWiped}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
 			o.Trace = func(line string) { fmt.Println(line) }
