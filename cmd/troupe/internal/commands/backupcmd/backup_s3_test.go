@@ -257,8 +257,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 		return nil
 	})
 	expectS3(t, store.URL, 0, "can be restored to zxid", "restore", cmdtest.ConfigOf(s), "--from", location, "--dry-run")
-	undo := regexp.MustCompile(`--path /n3 --zxid (\S+)`).FindStringSubmatch(expectS3(t, store.URL, 0, "To undo", "log", "/n3", "--data", location))
-	expectS3(t, store.URL, 0, "Applied: 1 created", "restore", cmdtest.ConfigOf(s), "--from", location, "--path", "/n3", "--zxid", undo[1], "--apply")
+	undo := regexp.MustCompile(`--path /n3 --undo (\S+)`).FindStringSubmatch(expectS3(t, store.URL, 0, "To undo", "log", "/n3", "--data", location))
+	expectS3(t, store.URL, 0, "Applied: 1 created", "restore", cmdtest.ConfigOf(s), "--from", location, "--path", "/n3", "--undo", undo[1], "--apply")
 	for key, size := range store.Sizes(t, "large/백업 1/transactions/") {
 		store.Put(t, key, make([]byte, size))
 	}
