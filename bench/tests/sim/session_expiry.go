@@ -50,7 +50,8 @@ func (w *world) checkOverdue(n *node) {
 		n.silentTicks[id]++
 		longest := max(l.granted[n.slot], l.timeout) // a reported timeout counts only after a touch
 		whole := longest + sessions.TimeoutSlack(longest)
-		if time.Duration(n.silentTicks[id])*tickInterval > 2*whole+time.Second {
+		withoutEcho := max(whole, longest*5/3) // the leader waits for the library if a member cannot prove the client's silence
+		if time.Duration(n.silentTicks[id])*tickInterval > withoutEcho+whole+time.Second {
 			w.fail(SessionSemantics, "%v has not expired a session with timeout %v after %d ticks without a heartbeat: session %v", n, l.granted[n.slot],
 				n.silentTicks[id], id)
 			return
