@@ -41,7 +41,7 @@ func TestLegalExtremes_RaiseNoAlarm(t *testing.T) {
 			cmdtest.Ready(t, e.Servers...)
 			x.drive("on a new log", e, 0)
 			if c.trims {
-				x.drive("across trims", e, 200<<20)
+				x.drive("across trims", e, 300<<20) // the log is trimmed only up to a kept checkpoint
 				wait.Until(t, "the first segment is trimmed", func() bool {
 					oldest, err := filepath.Glob(filepath.Join(e.Servers[0].Dir, "data", "troupe", "log*", "segment.[1-9]"))
 					require.NoError(t, err)
