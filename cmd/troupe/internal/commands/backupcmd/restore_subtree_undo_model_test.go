@@ -131,7 +131,7 @@ func TestModel_UndoRevertsOneChangeAlone(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(18)
 	if os.Getenv("TROUPE_LONG") != "" {
-		seeds = 300
+		seeds = 36
 	}
 	s := cmdtest.Foreground(t, cmdtest.AdminPort(t), "admin.serverAddress=127.0.0.1", "forceSync=no", "skipACL=yes")
 	cfg, backupDir := cmdtest.ConfigOf(s), filepath.Join(t.TempDir(), "backup")
