@@ -168,7 +168,7 @@ func Run(o Options) (r Result, err error) {
 		e.do()
 		if w.operatorState != nil && w.now > 4*runDeadline {
 			w.fail(RepairAdviceRestoresService, "the run has not ended by its deadline: %s", w.describeAll())
-		} else if w.now > runDeadline && w.operatorState == nil {
+		} else if w.now > runDeadline+w.params.slowFor && w.operatorState == nil {
 			w.fail(Liveness, "the run has not ended by its deadline: %s", w.describe())
 		}
 	}
