@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/wire/properties"
 )
 

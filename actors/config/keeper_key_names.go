@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/wire/properties"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 )
 
 // readKeeperConfig applies the configuration of a ClickHouse Keeper.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/wire"
 )
 

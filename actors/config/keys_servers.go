@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"

@@ -1,6 +1,6 @@
 package config
 
-import "troupe/actors/internal/config/keeper"
+import "troupe/actors/config/keeper"
 
 // Binding is the port and the addresses on which a listener binds.
 type Binding struct {

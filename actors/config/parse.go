@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/properties"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"unicode"
 
-	"troupe/actors/internal/config/keeper"
+	"troupe/actors/config/keeper"
 	"troupe/wire/properties"
 )
 

@@ -36,7 +36,7 @@ func TestArch_BenchShipsAllButTestsAndCmd(t *testing.T) {
 }
 
 // publicPaths keep their places, whoever imports them.
-var publicPaths = []string{"actors", "actors/config/serverlist", "bench/zktest", "cmd/troupe/manual", "wire/client", "wire/recipe"}
+var publicPaths = []string{"actors", "actors/config/keeper", "actors/config/serverlist", "bench/zktest", "cmd/troupe/manual", "wire/client", "wire/recipe"}
 
 // homeOf returns the directory whose subdirectory internal would hide a package.
 func homeOf(dir string) string {
