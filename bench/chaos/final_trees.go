@@ -22,12 +22,9 @@ import (
 // and a tick.
 const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
 
-// SessionLister returns the sorted ids of the sessions that a server knows. server is its index in the list of addresses.
-type SessionLister func(ctx context.Context, server int) ([]string, error)
-
 // CollectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
 // sessions, TTL znodes and empty containers to expire.
-func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string, listSessions SessionLister) (err error) {
+func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
 	var conns []*client.Conn
 	defer func() {
 		for _, c := range conns {
@@ -47,7 +44,7 @@ func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string, list
 			return err
 		}
 	}
-	e.FinalSessions, err = awaitSessions(ctx, addrs, listSessions, len(conns))
+	e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns))
 	if err != nil {
 		return err
 	}
@@ -74,12 +71,8 @@ func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string, list
 // may follow the last fault, and close the connections.
 func (o *Options) awaitFinalTrees(ctx context.Context, e *checks.RunRecord, addrs []string) error {
 	const pause = time.Second
-	listSessions := func(ctx context.Context, server int) ([]string, error) {
-		dump, err := dumpSessions(ctx, addrs[server])
-		return dump.ids, err
-	}
 	for late := time.Now().Add(o.RecoveryTimeout); ; {
-		err := CollectTrees(ctx, e, addrs, listSessions)
+		err := CollectTrees(ctx, e, addrs)
 		if err == nil || isWrongAnswer(err) || ctx.Err() != nil || !time.Now().Before(late) {
 			return err
 		}
@@ -101,14 +94,16 @@ const PollInterval = 100 * time.Millisecond
 
 // awaitSessions waits up to expiryTime until all servers list the same sessions, and their number equals want. It
 // returns each server's session ids by address, even if they still differ.
-func awaitSessions(ctx context.Context, addrs []string, listSessions SessionLister, want int) (all map[string][]string, err error) {
+func awaitSessions(ctx context.Context, addrs []string, want int) (all map[string][]string, err error) {
 	for late := time.Now().Add(expiryTime); ; {
 		all = make(map[string][]string)
 		done := true
-		for server, addr := range addrs {
-			if all[addr], err = listSessions(ctx, server); err != nil {
+		for _, addr := range addrs {
+			dump, err := dumpSessions(ctx, addr)
+			if err != nil {
 				return nil, err
 			}
+			all[addr] = dump.ids
 			done = done && len(all[addr]) == want && slices.Equal(all[addr], all[addrs[0]])
 		}
 		if done || time.Now().After(late) {

@@ -63,24 +63,23 @@ func DeleteSubtree(ctx context.Context, conn *client.Conn, root string) error {
 	return nil
 }
 
-// AdminRequest sends a request to the local admin server as the super user, and returns the response's body.
-func AdminRequest(ctx context.Context, browser *http.Client, method, path, body string) ([]byte, error) {
+func AdminRequest(ctx context.Context, browser *http.Client, method, path, body string) error {
 	request, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080"+path, strings.NewReader(body))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Authorization", "digest "+chaos.Superuser)
 	response, err := browser.Do(request)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s %s: %s: %.300s", method, path, response.Status, text)
+		return fmt.Errorf("%s %s: %s: %.300s", method, path, response.Status, text)
 	}
-	return text, err
+	return err
 }
 
 // TransportOn returns a transport that connects from a machine, because an admin server listens on its loopback address.

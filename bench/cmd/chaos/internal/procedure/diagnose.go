@@ -101,10 +101,9 @@ func (p *procedure) browse(ctx context.Context, machine int) error {
 	browser := &http.Client{Jar: jar, Transport: operator.TransportOn(func() error { return p.Network.Enter(p.LANHost(machine)) })}
 	defer browser.CloseIdleConnections()
 	user, password, _ := strings.Cut(chaos.Superuser, ":")
-	_, err = operator.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
+	err = operator.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
 	for _, path := range diagnosticURLs {
-		_, failed := operator.AdminRequest(ctx, browser, http.MethodGet, path, "")
-		err = errors.Join(err, failed)
+		err = errors.Join(err, operator.AdminRequest(ctx, browser, http.MethodGet, path, ""))
 	}
 	return err
 }

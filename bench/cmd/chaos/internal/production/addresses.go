@@ -1,6 +1,8 @@
 package production
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,8 +16,9 @@ import (
 )
 
 const (
-	plainPort = 2181
-	tlsPort   = 2281
+	plainPort    = 2181
+	tlsPort      = 2281
+	whitelistKey = "4lw.commands.whitelist="
 )
 
 // LANHost returns the number of a machine's host on the LAN, which both sites share.
@@ -88,7 +91,7 @@ func (d *Deployment) clientPortLines(machine int) []string {
 			lines = append(lines, "ssl.clientAuth=none")
 		}
 	}
-	return append(lines, "4lw.commands.whitelist="+profile.FourLetterWords)
+	return append(lines, whitelistKey+profile.FourLetterWords)
 }
 
 // listMembers writes the server.N lines of a static ensemble into the specification of one of its servers. The lines
@@ -109,6 +112,29 @@ func (d *Deployment) listMembers(spec *servers.ServerSpec, machine int, id wire.
 	if profile.ClientPortInLine {
 		spec.Config = servers.MergeConfig(spec.Config, []string{"clientPort=", "clientPortAddress=", "secureClientPort="})
 	}
+}
+
+// withAllWords runs an action while the servers answer every four-letter word.
+func (d *Deployment) withAllWords(ctx context.Context, action func() error) error {
+	drawn := d.Options.Profile.FourLetterWords
+	if drawn == "*" {
+		return action()
+	}
+	whitelist := func(words string) error {
+		for machine := range d.Servers {
+			if err := d.EditConfig(machine, whitelistKey+words); err != nil {
+				return err
+			}
+			if err := d.RunUntilSuccess(ctx, machine, "reload", "zoo.cfg"); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := whitelist("*"); err != nil {
+		return err
+	}
+	return errors.Join(action(), whitelist(drawn))
 }
 
 // EditConfig changes a setting in a machine's zoo.cfg, as servers.MergeConfig does.

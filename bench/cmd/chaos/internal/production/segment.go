@@ -169,8 +169,8 @@ func (r *Run) endSegment(ctx context.Context, failure error) error {
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: f.InjectedAt, End: f.RecoveredAt})
 	}
 	if evidence.RecoveryErr == nil {
-		evidence.RecoveryErr = r.Eventually(ctx, func(ctx context.Context) error {
-			return chaos.CollectTrees(ctx, evidence, r.Addrs(0), r.listSessions)
+		evidence.RecoveryErr = r.withAllWords(ctx, func() error { // the session lists need dump
+			return r.Eventually(ctx, func(ctx context.Context) error { return chaos.CollectTrees(ctx, evidence, r.Addrs(0)) })
 		})
 	}
 	checked := chaos.NewReport(r.Options.Options, faults, nil, evidence)

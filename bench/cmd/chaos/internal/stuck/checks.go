@@ -192,8 +192,7 @@ func (s *step) findFalseAlarms() (all error) {
 func (s *step) checkReady(ctx context.Context) error {
 	browser := &http.Client{Timeout: answerTimeout, Transport: operator.TransportOn(s.ServerSpec(s.victim).EnterNamespace)}
 	defer browser.CloseIdleConnections()
-	_, err := operator.AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
-	return err
+	return operator.AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
 }
 
 // runCommand runs a troupe command on a server's machine, and returns its output. If ctx ends first, it does not wait for
