@@ -200,8 +200,8 @@ func TestTree_RelativesCompareLikeStrangers(t *testing.T) {
 		trees = append(trees, latest)
 		earlier := trees[max(len(trees)-1-random.IntN(6), 0)]
 		for _, pair := range [][2]*Tree{{latest, earlier}, {earlier, latest}} {
-			stranger := &Tree{Entries: pair[0].Entries}
-			if got, want := slices.Sorted(pair[0].without(pair[1])), slices.Sorted(stranger.without(pair[1])); !slices.Equal(got, want) {
+			unrelated := &Tree{Entries: pair[0].Entries}
+			if got, want := slices.Sorted(pair[0].without(pair[1])), slices.Sorted(unrelated.without(pair[1])); !slices.Equal(got, want) {
 				t.Fatalf("tree %d: %d differences, want %d", len(trees), len(got), len(want))
 			}
 		}
