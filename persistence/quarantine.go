@@ -44,7 +44,7 @@ func RepairTimes(dataDir string) (times []time.Time, err error) {
 	if errors.Is(err, diskerr.ErrDamaged) || errors.Is(err, diskerr.ErrNewerFormat) {
 		return nil, nil
 	}
-	for _, field := range strings.Fields(text) {
+	for field := range strings.FieldsSeq(text) {
 		if seconds, err := strconv.ParseInt(field, 10, 64); err == nil {
 			times = append(times, time.Unix(seconds, 0))
 		}

@@ -8,7 +8,7 @@ import (
 
 func TestChildACL_CopiesTheParentOrRefuses(t *testing.T) {
 	parse := func(text string) (acl []ACL) {
-		for _, entry := range strings.Fields(text) {
+		for entry := range strings.FieldsSeq(text) {
 			first, last := strings.Index(entry, ":"), strings.LastIndex(entry, ":")
 			perms, _ := ParsePerms(entry[last+1:])
 			acl = append(acl, ACL{perms, ID{entry[:first], entry[first+1 : last]}})

@@ -33,10 +33,10 @@ func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 		&NamesStatReply{Names: names(5000), Stat: sampleStat},
 		&MultiReadReply{}, &MultiReadReply{MultiReply: MultiReply{results}}, &MultiReadReply{MultiReply: MultiReply{append(results, results...)}},
 		&MultiReadReply{MultiReply: MultiReply{results[:3]}, ForKeeper: true}, &ChildrenReply{},
-		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(5000)}},
-		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(3000), Stat: sampleStat}, Stats: make([]Stat, 3000)},
-		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(3000)}, Data: slices.Repeat([][]byte{nil, {}, []byte("data"), long[:1000]}, 750)},
-		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(2)}, Stats: make([]Stat, 2), Data: [][]byte{{1}, {2}}},
+		&ChildrenReply{Names: names(5000)},
+		&ChildrenReply{Names: names(3000), Stat: sampleStat, Stats: make([]Stat, 3000)},
+		&ChildrenReply{Names: names(3000), Data: slices.Repeat([][]byte{nil, {}, []byte("data"), long[:1000]}, 750)},
+		&ChildrenReply{Names: names(2), Stats: make([]Stat, 2), Data: [][]byte{{1}, {2}}},
 		&PathsReply{}, paths(PathList{"/", names(1)}), paths(slices.Repeat([]PathList{{"/a/", names(50)}, {"/a/b/", names(3)}}, 200)...),
 	} {
 		want := &Reply{ReplyHeader{5, 7, OK}, p}

@@ -12,7 +12,7 @@ import (
 var pathShape = regexp.MustCompile(`^(?:/|(?:/[\x{20}-\x{2e}\x{30}-\x{7e}\x{a0}-\x{d7ff}\x{f900}-\x{ffef}]+)+)$`)
 
 func oracleValidPath(p string) bool {
-	for _, name := range strings.Split(p, "/") {
+	for name := range strings.SplitSeq(p, "/") {
 		if name == "." || name == ".." {
 			return false
 		}

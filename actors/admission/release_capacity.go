@@ -83,8 +83,8 @@ func (n *Conn) releaseAll(of func(Lane) bool) {
 	n.controller.mu.Lock()
 	defer n.controller.mu.Unlock()
 	n.stopped = true
-	for i := len(n.grants) - 1; i >= 0; i-- {
-		if g := n.grants[i]; of(g.lane) {
+	for _, g := range slices.Backward(n.grants) {
+		if of(g.lane) {
 			n.release(g)
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -101,9 +102,7 @@ ulimit -n 4096
 				t.Setenv(name, c.env[name])
 			}
 			files := map[string]string{"zoo.cfg": plain + c.cfg}
-			for name, content := range c.files {
-				files[name] = content
-			}
+			maps.Copy(files, c.files)
 			dir := write(t, files)
 			got, warnings, err := Load(filepath.Join(dir, "zoo.cfg"))
 			if err != nil {

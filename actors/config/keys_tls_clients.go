@@ -91,7 +91,7 @@ func secureKeys(t *tlsKeys) []Key {
 const defaultMaxHandshakes = 1000
 
 func secureDefaults() Secure {
-	return Secure{Settings: tlsserver.Settings{ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: 5 * time.Second, Handshakes: defaultMaxHandshakes}}
+	return Secure{ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: 5 * time.Second, Handshakes: defaultMaxHandshakes}
 }
 
 // isFalse reports whether a boolean key is false, and records a problem if its value is invalid.

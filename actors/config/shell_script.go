@@ -193,7 +193,7 @@ func (s *shellEvaluator) recordSkippedFlags(part syntax.Node) {
 		case *syntax.CallExpr:
 			matters = matters || len(n.Args) > 0 && slices.Contains([]string{".", "source", "eval"}, n.Args[0].Lit())
 		case *syntax.Word:
-			for _, word := range strings.Fields(strings.Join(splitWords(s.sourceText(n)), " ")) {
+			for word := range strings.FieldsSeq(strings.Join(splitWords(s.sourceText(n)), " ")) {
 				if strings.HasPrefix(word, "-D") {
 					flags = append(flags, jvmFlag{position: position{s.file, int(n.Pos().Line())}, word: word})
 				}

@@ -175,15 +175,15 @@ func TestFailure_IsTheChildsAfterAnEscalationAndHasNoContent(t *testing.T) {
 
 func TestFailureLog_IsBoundedAndKeepsARareFailure(t *testing.T) {
 	log := NewRegistry(nil).failures
-	log.add(Failure{Name: Name{Kind: "tree"}})
+	log.add(Failure{Kind: "tree"})
 	for range 1000 {
-		log.add(Failure{Name: Name{Kind: "session"}})
+		log.add(Failure{Kind: "session"})
 	}
 	if first, last := log.latest[0], log.latest[len(log.latest)-1]; first.Kind != "tree" || last.Number != 1001 {
 		t.Errorf("the log runs from %v to number %d, want from tree to 1001", first.Name, last.Number)
 	}
 	for i := range 100 {
-		log.add(Failure{Name: Name{Kind: fmt.Sprint(i)}})
+		log.add(Failure{Kind: fmt.Sprint(i)})
 	}
 	if len(log.latest) != maxFailures {
 		t.Errorf("the log has %d failures, want %d", len(log.latest), maxFailures)

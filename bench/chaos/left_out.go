@@ -33,11 +33,12 @@ func (o omissions) write(w io.Writer) error {
 	if len(o) == 0 {
 		return nil
 	}
-	text := "\n"
+	var text strings.Builder
+	text.WriteString("\n")
 	for _, omission := range o {
-		text += fmt.Sprintf("left out: %s: %s\n", strings.Join(omission.Names, ", "), omission.Reason)
+		fmt.Fprintf(&text, "left out: %s: %s\n", strings.Join(omission.Names, ", "), omission.Reason)
 	}
-	_, err := io.WriteString(w, text)
+	_, err := io.WriteString(w, text.String())
 	return err
 }
 

@@ -129,9 +129,9 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 			return err
 		}
 	}
-	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: o.EnsembleDir(),
+	spec := mesh.Spec{Kind: servers.Kind(o.Target), Dir: o.EnsembleDir(),
 		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...),
-		JVMHeap: o.JVMHeap, ClassPath: o.ClassPath}}
+		JVMHeap: o.JVMHeap, ClassPath: o.ClassPath}
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superDigestLine, expiryCheckLine)
 		spec.Binary = o.Binary

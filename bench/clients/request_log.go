@@ -3,6 +3,7 @@ package clients
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"troupe/wire"
@@ -70,11 +71,12 @@ func FormatRequest(req wire.Request) string {
 	case *wire.Check:
 		return fmt.Sprintf("check %s version %d", r.Path, r.Version)
 	case *wire.Multi:
-		text := "multi"
+		var text strings.Builder
+		text.WriteString("multi")
 		for _, inner := range r.Ops {
-			text += " {" + FormatRequest(inner) + "}"
+			text.WriteString(" {" + FormatRequest(inner) + "}")
 		}
-		return text
+		return text.String()
 	}
 	return fmt.Sprintf("%v %+v", req.Op(), req)
 }

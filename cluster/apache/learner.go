@@ -89,7 +89,7 @@ type Learner struct {
 // New returns a Learner. The driver must first perform the effect that Start returns.
 func New(o Options) *Learner {
 	return &Learner{o: o, queue: o.UnappliedTxns, last: o.LastZxid, logged: o.LastZxid, committed: o.CommittedZxid,
-		applied: o.CommittedZxid, foreignWrite: o.OldClientWrite, clients: newClients(&o), probing: probing{capabilities: o.Capabilities}}
+		applied: o.CommittedZxid, foreignWrite: o.OldClientWrite, clients: newClients(&o), capabilities: o.Capabilities}
 }
 
 // protocolVersion is the version that Apache's servers have used since 3.4.

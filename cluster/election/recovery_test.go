@@ -12,7 +12,7 @@ import (
 func TestElector_RecoveredDiskStandsOnlyIfItIsTheNewestOfAll(t *testing.T) {
 	type peers = map[wire.ServerID]*peermsg.Notification
 	at := func(last wire.Zxid) *peermsg.Notification {
-		return &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, LogPosition: peermsg.LogPosition{LastZxid: last}}
+		return &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, LastZxid: last}
 	}
 	candidate := func(n *peermsg.Notification) *peermsg.Notification { n.Electable = true; return n }
 	observing := func(n *peermsg.Notification) *peermsg.Notification { n.State = peermsg.Observing; return n }
@@ -70,7 +70,7 @@ func TestElector_TrustedServerElectsNoMemberBeforeItsOtherLinksAreUp(t *testing.
 		"the member": {self: 2, peer: 1, own: member, reported: trusted, late: []Event{Received{1, looking(wire.Nobody, trusted)}}},
 		"the trusted server": {self: 1, peer: 2, own: trusted, reported: member, late: []Event{
 			PeerConnected{Peer: 3, Announced: origin.FromHello(recovered)},
-			Received{3, &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: member.LastZxid + 1}}},
+			Received{3, &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, CurrentEpoch: 1, LastZxid: member.LastZxid + 1}},
 		}},
 	} {
 		for _, recoveredServerRuns := range []bool{true, false} {

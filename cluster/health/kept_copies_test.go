@@ -38,8 +38,8 @@ func TestMergeKeptCopies_HasOneReportForEachServerAndDirectory(t *testing.T) {
 func TestAddKeptCopies_ReportsAMembersCopyWithItsCauseAndACommand(t *testing.T) {
 	r := Report{Members: []Member{{ID: 1}, {ID: 2, ClientAddress: "zk2:2181"}}}
 	r.AddKeptCopies([]peermsg.KeptCopy{
-		{Server: 1, Directory: "/a", CopyContent: peermsg.CopyContent{Cause: peermsg.CopyStandalone, Zxid: 5}},
-		{Server: 2, Directory: "/reported-as-lost", CopyContent: peermsg.CopyContent{Cause: peermsg.CopyDiverged}},
+		{Server: 1, Directory: "/a", Cause: peermsg.CopyStandalone, Zxid: 5},
+		{Server: 2, Directory: "/reported-as-lost", Cause: peermsg.CopyDiverged},
 		{Server: 3, Directory: "/of-a-former-member"},
 	}, func(word string) string { return "'" + word + "'" })
 	if len(r.Problems) != 1 || !strings.Contains(r.Problems[0], "standalone up to zxid 0x5") || !strings.Contains(r.Problems[0], "troupe compare '/a' 'zk2:2181'") {

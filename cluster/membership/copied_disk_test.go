@@ -97,7 +97,7 @@ func TestHold_ForbidsOnlyTheLoggedMembersOfAPossibleCopy(t *testing.T) {
 		"it has served":           {Start{Last: logged}, "1=x 2=y", true},
 		"it was restored":         {Start{LastFile: logged}, "1=x 2=y", true},
 		"it has never served":     {Start{}, "1=x 2=y", false},
-		"it is self-managed":      {Start{Last: logged, Facts: Facts{SelfManaged: true}}, "1=a 2=b 3=c", true},
+		"it is self-managed":      {Start{Last: logged, SelfManaged: true}, "1=a 2=b 3=c", true},
 		"the file names a member": {Start{Last: logged}, "1=x 2=y 3=c", false},
 	} {
 		c.start.Self = 1
@@ -112,7 +112,7 @@ func TestHold_ForbidsOnlyTheLoggedMembersOfAPossibleCopy(t *testing.T) {
 
 func TestHold_OfASelfManagedServerEndsAmongItsMembers(t *testing.T) {
 	stored := at(t, "1=10.0.0.1 2=10.0.0.2 3=10.0.0.3")
-	hold := Start{Last: stored, Facts: Facts{Self: 1, SelfManaged: true, File: stored}}.Hold()
+	hold := Start{Last: stored, Self: 1, SelfManaged: true, File: stored}.Hold()
 	for name, c := range map[string]struct {
 		ip, seeds string
 		ends      bool
@@ -142,7 +142,7 @@ func TestHold_OfASelfManagedServerEndsAmongItsMembers(t *testing.T) {
 func TestHold_OfSelfManagedCopiesOutlastsTheirNewAddresses(t *testing.T) {
 	production := at(t, "1=10.0.0.1 2=10.0.0.2 3=10.0.0.3")
 	moved := at(t, "1=10.9.0.1 2=10.9.0.2 3=10.0.0.3")
-	hold := Start{Last: moved, Held: production, Facts: Facts{Self: 1, SelfManaged: true, File: moved}}.Hold()
+	hold := Start{Last: moved, Held: production, Self: 1, SelfManaged: true, File: moved}.Hold()
 	m := Machine{
 		HasIP:  func(ip netip.Addr) bool { return ip.String() == "10.9.0.1" },
 		Seeds:  func() Membership { return at(t, "1=10.9.0.1 2=10.9.0.2") },

@@ -10,7 +10,7 @@ import (
 // viewAfterEdit returns the view of server 1. The memberships are in the format of hosts.
 func viewAfterEdit(t *testing.T, source Source, baseline, file, inEffect string) View {
 	t.Helper()
-	s := Start{Facts: Facts{Self: 1, File: hosts(t, file), Baseline: Baseline{Self: 1, Lines: hosts(t, baseline)}}}
+	s := Start{Self: 1, File: hosts(t, file), Baseline: Baseline{Self: 1, Lines: hosts(t, baseline)}}
 	if source == FromLog {
 		s.Logged = hosts(t, inEffect)
 		s.Version = 7

@@ -13,7 +13,7 @@ func TestMember_IsCaughtUpOnlyWhileItServesWithoutLag(t *testing.T) {
 	progress := []peermsg.LearnerProgress{{Server: 2, Serving: true}, {Server: 3, Serving: true, LagNanos: int64(time.Minute)}, {Server: 4}}
 	type status struct{ serving, caughtUp bool }
 	for id, want := range map[wire.ServerID]status{leader: {true, true}, 2: {true, true}, 3: {serving: true}, 4: {}, 5: {}} {
-		if got := (Member{Server: Server{ID: id}}).WithProgress(leader, progress); (status{got.Serving, got.CaughtUp}) != want {
+		if got := (Member{ID: id}).WithProgress(leader, progress); (status{got.Serving, got.CaughtUp}) != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

@@ -18,8 +18,8 @@ func at(t *testing.T, words string) Membership {
 // restart returns the start of a file's first server, from the disk of server 1 of the last members.
 func restart(t *testing.T, last, file string) Start {
 	t.Helper()
-	s := Start{Last: at(t, last)}
-	s.File = at(t, file)
+	s := Start{Last: at(t, last),
+		File: at(t, file)}
 	s.Self = s.File.Servers[0].ID
 	s.Rules = s.Last.QuorumConfig().Rules()
 	return s

@@ -56,7 +56,7 @@ func intactPeer(id wire.ServerID) func(*outage) { return peerIn(id, peermsg.Look
 
 func emptyPeer(id wire.ServerID) func(*outage) {
 	return func(o *outage) {
-		o.Received(id, &peermsg.Notification{State: peermsg.Looking, LogPosition: peermsg.LogPosition{LostLog: true}})
+		o.Received(id, &peermsg.Notification{State: peermsg.Looking, LostLog: true})
 	}
 }
 
@@ -227,11 +227,11 @@ func ranAlone(id wire.ServerID, hash uint64) func(*outage) {
 }
 
 func waits(cause origin.Cause, servers ...wire.ServerID) func(*outage) {
-	return func(o *outage) { o.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: cause, Servers: servers}}) }
+	return func(o *outage) { o.OnWaiting(election.Waiting{Cause: cause, Servers: servers}) }
 }
 
 func sawOtherVoters(o *outage) {
-	o.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: origin.MustJoin}, SawOtherVoters: true})
+	o.OnWaiting(election.Waiting{Cause: origin.MustJoin, SawOtherVoters: true})
 }
 
 func allVotesCount(o *outage) { o.OnWaiting(election.Waiting{AllVotesCount: true}) }
@@ -254,7 +254,7 @@ func TestDiagnose_UsesTheElectorsVerdict(t *testing.T) {
 	partial := withDisk(zab.DiskState{LastZxid: 5})
 	trusted := withDisk(zab.DiskState{TrustEmptyServers: true})
 	partialPeer := func(o *outage) {
-		o.Received(1, &peermsg.Notification{State: peermsg.Looking, LogPosition: peermsg.LogPosition{LostLog: true, LastZxid: 5}})
+		o.Received(1, &peermsg.Notification{State: peermsg.Looking, LostLog: true, LastZxid: 5})
 	}
 	for name, c := range map[string]struct {
 		steps outageSteps

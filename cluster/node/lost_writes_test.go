@@ -8,7 +8,7 @@ import (
 )
 
 func lossAt(time int64) peermsg.LostWrites {
-	return peermsg.LostWrites{LossID: peermsg.LossID{Server: 2, Zxid: z(1, 60), Tenure: uint64(time)}, FoundAt: time}
+	return peermsg.LostWrites{Server: 2, Zxid: z(1, 60), Tenure: uint64(time), FoundAt: time}
 }
 
 func TestLostWrites_AcknowledgementCoversOnlyWhatWasSeen(t *testing.T) {

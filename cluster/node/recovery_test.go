@@ -91,7 +91,7 @@ func TestDiagnose_SaysWhatARecoveryWaitsFor(t *testing.T) {
 	pendingPeer := func(id wire.ServerID, last wire.Zxid) func(*outage) {
 		return func(o *outage) {
 			o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, Recovery: pendingOf(id, last)}, true)
-			o.Received(id, &peermsg.Notification{State: peermsg.Looking, LogPosition: peermsg.LogPosition{LastZxid: last}})
+			o.Received(id, &peermsg.Notification{State: peermsg.Looking, LastZxid: last})
 		}
 	}
 	older := pendingPeer(1, z(1, 4))

@@ -17,7 +17,7 @@ type (
 
 func answers(kind Kind, last wire.Zxid) Server {
 	p := peermsg.LogPosition{LastZxid: last, LostLog: kind == Empty || kind == Partial, LogIntact: kind == Standalone || kind == Member}
-	return Server{Origin: Origin{Kind: kind, LogPosition: p}, Answers: true}
+	return Server{Kind: kind, LogPosition: p, Answers: true}
 }
 
 func inLaterEpoch(s Server) Server {
@@ -32,7 +32,7 @@ func stopped(s Server) Server {
 
 var (
 	empty    = answers(Empty, 0)
-	trusted  = Server{Origin: Origin{Kind: Empty}, Answers: true}
+	trusted  = Server{Kind: Empty, Answers: true}
 	unused   = answers(Member, 0)
 	clone    = answers(Standalone, 5)
 	original = answers(Standalone, 6)

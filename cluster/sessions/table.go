@@ -68,7 +68,7 @@ func (t *Table) EnterEpoch(e wire.Epoch) {
 
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	t.restartTimeout(id, ms, now)
-	t.attachments[id] = attachment{clientState: clientState{timeoutMillis: ms, host: wire.Nobody},
+	t.attachments[id] = attachment{timeoutMillis: ms, host: wire.Nobody,
 		longestMillis: max(ms, t.attachments[id].longestMillis)}
 }
 

@@ -27,7 +27,7 @@ func copyWithLoggedMarker() Log {
 	l := copyBeforeCutover()
 	l.MarkerZxid = cutoverZxid
 	l.Position.LastZxid = cutoverZxid
-	l.Position.UnappliedTxns = []*peermsg.ApacheTxn{{Record: schema.Record{Zxid: cutoverZxid, Op: wire.OpCreateSession, Session: markerID}}}
+	l.Position.UnappliedTxns = []*peermsg.ApacheTxn{{Zxid: cutoverZxid, Op: wire.OpCreateSession, Session: markerID}}
 	return l
 }
 

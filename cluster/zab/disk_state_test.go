@@ -111,9 +111,9 @@ func TestDiskState_DecidesWhatALearnerTellsItsLeader(t *testing.T) {
 	}
 	d := DiskState{AcceptedEpoch: 4, CurrentEpoch: 3, ClusterID: "e", LogIntact: true, History: peermsg.EpochHistory{{First: 3, Number: 7}}}
 	wantEqual(t, "as stored", joinWith(d),
-		&peermsg.FollowerInfo{AcceptedEpoch: 4, ClusterID: "e", LogPosition: peermsg.LogPosition{CurrentEpoch: 3, LogIntact: true}})
+		&peermsg.FollowerInfo{AcceptedEpoch: 4, ClusterID: "e", CurrentEpoch: 3, LogIntact: true})
 
 	d.ResetEpochs() // keeps only the promise to follow no earlier leader
-	wantEqual(t, "after a reset", joinWith(d), &peermsg.FollowerInfo{AcceptedEpoch: 4, LogPosition: peermsg.LogPosition{LostLog: true}})
+	wantEqual(t, "after a reset", joinWith(d), &peermsg.FollowerInfo{AcceptedEpoch: 4, LostLog: true})
 	wantEqual(t, "history after a reset", d.History, nil)
 }

@@ -32,7 +32,7 @@ func TestReconfig_OnlyAGuardedChangeNeedsAnElectableMembership(t *testing.T) {
 	} {
 		r := leaderInReconfig(t)
 		r.reportsFaults(3, c.fault)
-		r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: c.to}, Guarded: c.guarded})
+		r.step(ReconfigValidated{OldMembership: oldList, NewMembership: c.to, Guarded: c.guarded})
 		r.answers(2, 3)
 		if proposed := r.l.config.Next != nil; proposed != c.proposed {
 			t.Errorf("%s: proposed = %t, want %t", name, proposed, c.proposed)
@@ -48,7 +48,7 @@ func TestReconfig_GuardedChangeWaitsForTheDisksOfTheNewQuorum(t *testing.T) {
 		z := r.l.pipeline.proposed
 		r.step(Logged{z}).acks(z, 2).step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 10}}})
 		r.step(ReconfigValidated{Guarded: true,
-			MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: "server.1=a:1:2:participant\nserver.3=c:1:2:participant\n"}})
+			OldMembership: oldList, NewMembership: "server.1=a:1:2:participant\nserver.3=c:1:2:participant\n"})
 		r.answers(2, 3).step(Flush{})
 		if r.l.reconfig.change == nil || r.l.config.Next != nil {
 			t.Fatalf("got config %+v, want the change pending until server 3 has logged %v", r.l.config, z)

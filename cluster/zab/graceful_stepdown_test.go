@@ -6,7 +6,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // acceptsWrites flushes, and reports whether a request then gets a zxid.
@@ -50,7 +49,7 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 func TestHandover_FollowsTheLeadersRemoval(t *testing.T) {
 	const withoutLeader = "server.2=b:1:2:participant\nserver.3=c:1:2:participant\n"
 	r := leaderInReconfig(t).
-		step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: withoutLeader}}).answers(2, 3)
+		step(ReconfigValidated{OldMembership: oldList, NewMembership: withoutLeader}).answers(2, 3)
 	if r.acks(r.l.LastProposed(), 2, 3).acceptsWrites() {
 		t.Error("a removed leader has proposed a write")
 	}

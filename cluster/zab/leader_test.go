@@ -215,7 +215,7 @@ func TestLeader_ZxidCounterStartsAtOneInEachEpoch(t *testing.T) {
 
 func TestLeader_AckEpochCountsOnlyIfNewlyAccepted(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).heard(2, info(2, history(5, 5))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}})
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)})
 	if r.l.phase != discovering {
 		t.Fatal("the leader counted an epoch acceptance that may have been for another leader")
 	}
@@ -253,7 +253,7 @@ func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
 	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true,
-		LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
+		CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)})
 	r.step(PeerDisconnected{Peer: 3})
 	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader did not step down for server 2: %v", r.out)

@@ -7,7 +7,6 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // TestLeader_StatsReportLearnerProgress: Stats reports how many records each learner lacks, and for how long.
@@ -73,7 +72,7 @@ func TestProgress_IsReportedBeforeTheClientLearnsOfAnAddedServer(t *testing.T) {
 	if reported, faults := reportTo2(); !reported || len(faults.NonMembers) != 2 {
 		t.Fatalf("before the change: reported %v with faults %v, want servers 4 and 5 as non-members", reported, faults)
 	}
-	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}}).answers(4)
+	r.step(ReconfigValidated{OldMembership: oldList, NewMembership: newList}).answers(4)
 	r.step(Flush{Now: r.l.now})
 	if reported, faults := reportTo2(); !reported || !faults.IsEmpty() {
 		t.Errorf("with the proposal of the change: reported %v with faults %v, want a report without faults", reported, faults)

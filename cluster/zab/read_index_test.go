@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"troupe/cluster/backlog"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -165,7 +164,7 @@ func TestSync_AsksALaggingVoterForOneRoundAtATime(t *testing.T) {
 }
 
 func TestSync_AsksForOneRoundAtATimeOnALinkWithABacklog(t *testing.T) {
-	r := leaderOfFive(t).step(LinkBacklog{Peer: 3, Estimate: backlog.Estimate{Delay: time.Second}})
+	r := leaderOfFive(t).step(LinkBacklog{Peer: 3, Delay: time.Second})
 	wantEqual(t, "first round", r.step(Sync{Token: "first"}).asked(3), 1)
 	wantEqual(t, "overlapping round", r.step(Sync{Token: "second"}).step(Flush{}).asked(3), 0)
 	wantEqual(t, "round after the acknowledgement", r.acknowledges(3, 1).asked(3), 2)

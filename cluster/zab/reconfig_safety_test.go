@@ -12,7 +12,7 @@ import (
 )
 
 func changeTo(membership string) ReconfigValidated {
-	return ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: membership}}
+	return ReconfigValidated{OldMembership: oldList, NewMembership: membership}
 }
 
 // membershipChange returns a batch with one OpChangeServers record.

@@ -50,7 +50,7 @@ func (r *leaderFixture) acks(z wire.Zxid, ids ...wire.ServerID) *leaderFixture {
 // TestReconfig_NeedsOldAndNewMajority: the change needs a majority of both the old and the new voters, and its reply
 // record needs only one of the new voters. Other requests wait until the change is committed.
 func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
-	r := leaderInReconfig(t).step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
+	r := leaderInReconfig(t).step(ReconfigValidated{OldMembership: oldList, NewMembership: newList})
 	if r.l.config.Next != nil {
 		t.Fatal("proposed before the new servers have answered")
 	}
@@ -87,7 +87,7 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 func TestReconfig_WaitsUntilNewVotersHaveCompleteLogs(t *testing.T) {
 	r := leaderInReconfig(t)
 	r.l.learners[4].logIntact, r.l.learners[5].logIntact = false, false
-	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}}).answers(4, 5)
+	r.step(ReconfigValidated{OldMembership: oldList, NewMembership: newList}).answers(4, 5)
 	if r.l.reconfig.change == nil || r.l.config.Next != nil {
 		t.Fatalf("got config %+v, want the change still pending: neither refused nor proposed", r.l.config)
 	}
@@ -104,9 +104,9 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 		verdict ReconfigValidated
 		want    wire.ErrorCode
 	}{
-		"no right": {ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}, Denied: true}, wire.NoAuth},
-		"unknown servers": {ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList,
-			NewMembership: "server.8=h:1:2:participant\nserver.9=i:1:2:participant\n"}}, wire.NewConfigNoQuorum},
+		"no right": {ReconfigValidated{OldMembership: oldList, NewMembership: newList, Denied: true}, wire.NoAuth},
+		"unknown servers": {ReconfigValidated{OldMembership: oldList,
+			NewMembership: "server.8=h:1:2:participant\nserver.9=i:1:2:participant\n"}, wire.NewConfigNoQuorum},
 		"an error": {ReconfigValidated{Err: wire.BadVersion}, wire.BadVersion},
 	} {
 		r := leaderInReconfig(t).step(c.verdict)
@@ -167,7 +167,7 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := leaderInReconfig(t)
 	r.step(Sync{Token: "first"})
-	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
+	r.step(ReconfigValidated{OldMembership: oldList, NewMembership: newList})
 	round := r.l.readIndex.round
 	r.step(ConfirmLeadership{Token: "second"}).step(Flush{}) // this round begins among servers 1 to 3
 	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round})

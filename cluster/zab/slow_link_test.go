@@ -17,7 +17,7 @@ func backlogUntil[E Effect](r *leaderFixture, until time.Duration, rate int, slo
 	for r.l.now < until {
 		now := r.l.now + 500*time.Millisecond
 		for _, id := range slow {
-			r.step(LinkBacklog{Peer: id, Estimate: backlog.Estimate{Delay: now, SendRate: rate}})
+			r.step(LinkBacklog{Peer: id, Delay: now, SendRate: rate})
 		}
 		if e := firstEffect[E](r.step(Tick{Now: now}).out); e != nil {
 			return e
@@ -69,7 +69,7 @@ func TestLeader_StepsDownForOneFollowersWritesOnlyIfItsOwnPortIsSlow(t *testing.
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := servingThree(t)
-			r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}}).step(Tick{})
+			r.step(LinkBacklog{Peer: 2, Delay: slowLinkDelay, ReceiveRate: 64_000}).step(Tick{})
 			if probe := firstEffect[ProbeLinks](r.out); probe == nil || probe.From != 3 || !slices.Equal(probe.To, []wire.ServerID{2, 1}) {
 				t.Fatalf("probe = %+v, want server 3 to send to server 2 and the leader", probe)
 			}
@@ -83,7 +83,7 @@ func TestLeader_ResetsALinkThatALargeProposalHasJustEntered(t *testing.T) {
 	const rate = 64_000
 	for bytes, want := range map[int]bool{rate: true, rate / 2: false} {
 		r := servingThree(t)
-		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: rate}}).step(Tick{})
+		r.step(LinkBacklog{Peer: 2, Delay: slowLinkDelay, ReceiveRate: rate}).step(Tick{})
 		r.step(Submit{NowMillis: 1, Requests: []schema.Record{{Op: wire.OpSetData, Body: make([]byte, bytes)}}}).step(Flush{})
 		wantEffect[RoleEnded](t, r.step(LinksProbed{From: 3, Reached: []wire.ServerID{2}}).out, true)
 		if isReset := slices.Contains(r.out, Effect(ResetLink{3})); isReset != want {
@@ -171,7 +171,7 @@ func TestLeader_StaysIfTheServersWithFasterLinksAreNoQuorum(t *testing.T) {
 func TestLeader_StaysIfTheFollowersWritesNoLongerWait(t *testing.T) {
 	for _, e := range []Event{LinkBacklog{Peer: 2}, PeerDisconnected{2}} {
 		r := servingThree(t)
-		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}}).step(Tick{})
+		r.step(LinkBacklog{Peer: 2, Delay: slowLinkDelay, ReceiveRate: 64_000}).step(Tick{})
 		wantEffect[RoleEnded](t, r.step(e).step(LinksProbed{From: 3, Reached: serverIDs("2")}).out, false)
 	}
 }
@@ -199,13 +199,13 @@ func TestLeader_StaysWhileEachBacklogEndsBeforeItsProbe(t *testing.T) {
 func TestLeader_DoesNotBlameItsPortAfterAProbeThatLeftItOut(t *testing.T) {
 	r := withWriteInFlight(t)
 	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
-	r.step(LinkBacklog{Peer: 2}).step(LinkBacklog{Peer: 3, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}})
+	r.step(LinkBacklog{Peer: 2}).step(LinkBacklog{Peer: 3, Delay: slowLinkDelay, ReceiveRate: 64_000})
 	wantEffect[RoleEnded](t, r.step(LinksProbed{From: 2, Reached: serverIDs("3")}).out, false)
 }
 
 func TestLeader_ProbesNothingForABusyFollowerOrASlowObserver(t *testing.T) {
 	for peer, delay := range map[wire.ServerID]time.Duration{2: time.Second, 4: time.Minute} {
-		r := servingThree(t).step(LinkBacklog{Peer: peer, Estimate: backlog.Estimate{Delay: delay, ReceiveRate: 64_000}})
+		r := servingThree(t).step(LinkBacklog{Peer: peer, Delay: delay, ReceiveRate: 64_000})
 		wantEffect[ProbeLinks](t, r.step(Tick{}).out, false)
 	}
 }

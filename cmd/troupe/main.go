@@ -42,7 +42,7 @@ type binary struct {
 }
 
 func newBinary() binary {
-	return binary{Tree: commands.Tree{NewRoot: newRoot, NormalizeFlags: cli.NormalizeFlags}}
+	return binary{NewRoot: newRoot, NormalizeFlags: cli.NormalizeFlags}
 }
 
 func newRoot() *cobra.Command {

@@ -21,9 +21,9 @@ func RetiredClusterIDs(dataDir string, files durable.FileSystem) ([]string, erro
 
 // SetRetiredClusterIDs durably stores the retired cluster ids. The data directory must exist.
 func SetRetiredClusterIDs(dataDir string, files durable.FileSystem, ids []string) error {
-	text := ""
+	var text strings.Builder
 	for _, id := range ids[max(0, len(ids)-maxRetiredClusters):] {
-		text += id + "\n"
+		text.WriteString(id + "\n")
 	}
-	return retiredClustersFile.Write(DirOf(dataDir, files), text)
+	return retiredClustersFile.Write(DirOf(dataDir, files), text.String())
 }

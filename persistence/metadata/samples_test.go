@@ -36,13 +36,12 @@ func TestMembershipOf_OpensTheSample(t *testing.T) {
 }
 
 func TestReadCopyNote_OpensTheSample(t *testing.T) {
-	want := CopyNote{KeptCopy: peermsg.KeptCopy{
-		Server:            3,
-		Directory:         "/data/troupe.before-20270105T030405Z",
-		KeptAt:            1799118245000,
-		CopyContent:       peermsg.CopyContent{Cause: peermsg.CopyLongerImport, Zxid: wire.MakeZxid(2, 9), EnsembleImportZxid: wire.MakeZxid(2, 7)},
-		IsUncommittedTail: true,
-	}}
+	want := CopyNote{
+		Server:    3,
+		Directory: "/data/troupe.before-20270105T030405Z",
+		KeptAt:    1799118245000,
+		Cause:     peermsg.CopyLongerImport, Zxid: wire.MakeZxid(2, 9), EnsembleImportZxid: wire.MakeZxid(2, 7),
+		IsUncommittedTail: true}
 	got, err := ReadCopyNote(filepath.Join(dataDirWithSample(t, copyNoteFile), DirName))
 	if err != nil || got == nil || *got != want {
 		t.Errorf("note = %+v, %v; want %+v", got, err, want)

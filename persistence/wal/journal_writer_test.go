@@ -143,8 +143,8 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 			t.Fatalf("got %d records, want the %d appended ones", len(got), len(all)-from)
 		}
 		var want []wire.Zxid
-		for k := len(all) - 1; k >= 0; k-- {
-			want = appendEpochEnd(want, all[k].Zxid)
+		for _, a := range slices.Backward(all) {
+			want = appendEpochEnd(want, a.Zxid)
 		}
 		if ends, err := l.LastZxidPerEpoch(0); err != nil || !slices.Equal(ends, want) {
 			t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)

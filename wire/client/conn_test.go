@@ -69,7 +69,7 @@ func TestConn_IsSafeForConcurrentCalls(t *testing.T) {
 
 func TestConn_ReturnsServerErrorCodes(t *testing.T) {
 	s := startFake(t, func(*fakeConn, request) (wire.Reply, bool) {
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: 3, Err: wire.NoNode}}, true
+		return wire.Reply{Zxid: 3, Err: wire.NoNode}, true
 	})
 	c := mustDial(t, Options{Servers: []string{s.addr()}})
 	_, _, err := c.Get(wait.Context(t), "/x", false)
@@ -140,7 +140,7 @@ func TestConn_TimesOutWhenServerIsSilent(t *testing.T) {
 // A busy server may send ping replies before it has read the pings. The client must tolerate such an unmatched reply.
 func TestConn_ToleratesEarlyPingReply(t *testing.T) {
 	s := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
-		if err := c.send(wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing}}, false); err != nil {
+		if err := c.send(wire.Reply{Xid: wire.XidPing}, false); err != nil {
 			t.Error(err)
 		}
 		return echo(c, r)
@@ -153,7 +153,7 @@ func TestConn_ToleratesEarlyPingReply(t *testing.T) {
 
 func TestConn_ReplyOutOfOrderEndsConnection(t *testing.T) {
 	s := startFake(t, func(_ *fakeConn, r request) (wire.Reply, bool) {
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid + 1}}, true
+		return wire.Reply{Xid: r.xid + 1}, true
 	})
 	c := mustDial(t, Options{Servers: []string{s.addr()}})
 	if err := c.Sync(wait.Context(t), "/"); !errors.Is(err, ErrProtocol) || !errors.Is(err, ErrConnectionLost) {
@@ -168,10 +168,10 @@ func TestConn_AuthReplyMayComeOutOfOrder(t *testing.T) {
 			if r.xid != wire.XidAuth {
 				t.Errorf("the auth request has xid %d, want XidAuth", r.xid)
 			}
-			if err := c.send(wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid, Err: wire.AuthFailed}}, true); err != nil {
+			if err := c.send(wire.Reply{Xid: r.xid, Err: wire.AuthFailed}, true); err != nil {
 				t.Error(err)
 			}
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: held[0]}}, true
+			return wire.Reply{Xid: held[0]}, true
 		}
 		held = append(held, r.xid)
 		return wire.Reply{}, false

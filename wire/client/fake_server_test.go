@@ -193,14 +193,14 @@ func (c *fakeConn) send(r wire.Reply, flush bool) error {
 }
 
 func (c *fakeConn) event(kind wire.EventType, path string) error {
-	return c.send(wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: wire.Zxid(^uint64(0))},
+	return c.send(wire.Reply{Xid: wire.XidWatchEvent, Zxid: wire.Zxid(^uint64(0)),
 		Body: &wire.WatchEvent{Type: kind, State: wire.StateSyncConnected, Path: path}}, true)
 }
 
 // echo answers getData and sync with the requested path, and all other requests with an empty reply.
 func echo(_ *fakeConn, r request) (wire.Reply, bool) {
 	if get, ok := r.req.(*wire.GetData); ok {
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: 7}, Body: &wire.DataReply{Data: []byte(get.Path)}}, true
+		return wire.Reply{Zxid: 7, Body: &wire.DataReply{Data: []byte(get.Path)}}, true
 	}
 	if sync, ok := r.req.(*wire.Sync); ok {
 		return wire.Reply{Body: &wire.PathReply{Path: sync.Path}}, true

@@ -74,7 +74,7 @@ func TestCheckOlderData_NeedsProof(t *testing.T) {
 						if s.denies {
 							result = wire.Result{Op: wire.OpError, Err: wire.NoAuth}
 						}
-						return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: s.commits}, Body: &wire.MultiReply{Results: []wire.Result{result}}}, s.commits != 0
+						return wire.Reply{Zxid: s.commits, Body: &wire.MultiReply{Results: []wire.Result{result}}}, s.commits != 0
 					}
 					if s == electing {
 						fake.srvr = probe.NotServingText

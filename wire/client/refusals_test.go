@@ -36,7 +36,7 @@ func (l *loginServers) options(t *testing.T) Options {
 		}
 		s.answer = func(c *fakeConn, r request) (wire.Reply, bool) {
 			if r.op == wire.OpAuth && index < l.refusing.Load() {
-				return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.AuthFailed}}, true
+				return wire.Reply{Err: wire.AuthFailed}, true
 			}
 			return echo(c, r)
 		}
@@ -119,7 +119,7 @@ func TestCheckLogin_PassesOnAReadOnlyServer(t *testing.T) {
 		s := &fakeServer{t: t, timeout: int32(refusalTimeout.Milliseconds())}
 		s.answer = func(c *fakeConn, r request) (wire.Reply, bool) {
 			if r.op == wire.OpSync {
-				return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.NotReadOnly}}, true
+				return wire.Reply{Err: wire.NotReadOnly}, true
 			}
 			return echo(c, r)
 		}

@@ -41,13 +41,13 @@ func TestLogin_SucceedsOrReportsErrLogin(t *testing.T) {
 		switch q := r.req.(type) {
 		case *wire.Sasl:
 			if q.Token[0] > 2 {
-				return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid, Err: wire.AuthFailed}, Body: body(nil)}, true
+				return wire.Reply{Xid: r.xid, Err: wire.AuthFailed, Body: body(nil)}, true
 			}
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid}, Body: body{q.Token[0] + 1}}, true
+			return wire.Reply{Xid: r.xid, Body: body{q.Token[0] + 1}}, true
 		case *wire.Exists:
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid, Err: wire.NoNode}}, true
+			return wire.Reply{Xid: r.xid, Err: wire.NoNode}, true
 		}
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.xid}}, true
+		return wire.Reply{Xid: r.xid}, true
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()

@@ -27,10 +27,10 @@ func (r *recorder) answer(c *fakeConn, q request) (wire.Reply, bool) {
 	defer r.mu.Unlock()
 	r.reqs = append(r.reqs, q.req)
 	if e, ok := q.req.(*wire.Exists); ok && strings.Contains(e.Path, "missing") {
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.NoNode}}, true
+		return wire.Reply{Err: wire.NoNode}, true
 	}
 	if q.op == wire.OpGetData || q.op == wire.OpExists || q.op == wire.OpGetChildren2 || q.op == wire.OpAddWatch {
-		return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: 42}, Body: emptyBody(q.op)}, true
+		return wire.Reply{Zxid: 42, Body: emptyBody(q.op)}, true
 	}
 	return wire.Reply{}, true
 }
@@ -146,7 +146,7 @@ func TestSession_AuthFailureIsFinal(t *testing.T) {
 	conns := make(chan *fakeConn, 2)
 	server := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
 		if r.op == wire.OpAuth {
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.AuthFailed}}, true
+			return wire.Reply{Err: wire.AuthFailed}, true
 		}
 		conns <- c
 		return echo(c, r)

@@ -21,7 +21,7 @@ func TestEpochHistory_FitsInTheHelloOfAnEarlierRelease(t *testing.T) {
 	}
 	info := &SplitBrainInfo{EpochHistory: history, Runs: runs, Recovery: &Recovery{Log: &RecoveredLog{EpochHistory: history, Runs: runs}}}
 	for i := range 32 {
-		info.LostWrites = append(info.LostWrites, LostWrites{LossID: LossID{Zxid: wire.MakeZxid(epoch, 1), Tenure: math.MaxUint64}, FoundAt: 2e12})
+		info.LostWrites = append(info.LostWrites, LostWrites{Zxid: wire.MakeZxid(epoch, 1), Tenure: math.MaxUint64, FoundAt: 2e12})
 		info.Members = append(info.Members, fmt.Sprintf("zookeeper-%d.zookeeper-headless.production.svc.cluster.local:2888", i))
 	}
 	if _, err := UnpackHello(NewPacker().PackHello(nil, &Hello{Server: 1, SplitBrainInfo: info})); err != nil {

@@ -32,7 +32,7 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	for leader, packed := range map[wire.ServerID]string{
 		wire.Nobody: "010101000203000001", 1: "010101010203000001", 254: "010101ccfe0203000001",
 	} {
-		n := &Notification{State: Following, Voter: true, Leader: leader, LogPosition: LogPosition{CurrentEpoch: 2, LastZxid: 3}, Electable: true}
+		n := &Notification{State: Following, Voter: true, Leader: leader, CurrentEpoch: 2, LastZxid: 3, Electable: true}
 		if got := hex.EncodeToString(p.PackMessage(nil, n)); got != packed {
 			t.Errorf("leader %d: %s, want %s", leader, got, packed)
 		}

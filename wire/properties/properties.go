@@ -159,7 +159,7 @@ func hex4(s string) (uint16, bool) {
 		return 0, false
 	}
 	var v uint16
-	for i := 0; i < 4; i++ {
+	for i := range 4 {
 		digit := strings.IndexByte("0123456789abcdef", s[i]|0x20)
 		if digit < 0 || s[i] < '0' {
 			return 0, false

@@ -123,10 +123,10 @@ func (c writeCase) run(t *testing.T) (o outcome) {
 		case "none":
 			return apply(), true
 		case "throttled":
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.ThrottledOp}}, true
+			return wire.Reply{Err: wire.ThrottledOp}, true
 		case "applied, timed out":
 			apply()
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.OperationTimeout}}, true
+			return wire.Reply{Err: wire.OperationTimeout}, true
 		case "reply lost", "reply and session lost":
 			apply()
 		case "delayed, session lost":
@@ -306,7 +306,7 @@ func TestCreate_ReportsARefusalAndHintsAtALimit(t *testing.T) {
 			if isLarge {
 				clear(m.sessions) // as a local session ends when its client moves
 			}
-			return wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.QuotaExceeded}}, !isLarge
+			return wire.Reply{Err: wire.QuotaExceeded}, !isLarge
 		}
 		c := m.connect(t)
 		if err := c.Create(t.Context(), "/z", nil); !errors.Is(err, wire.QuotaExceeded) {

@@ -125,7 +125,7 @@ func TestSearch_CountsWhatItCannotRead(t *testing.T) {
 		require.NoError(t, err)
 	}
 	hide("/t/private")
-	search := treesearch.Search{Query: treesearch.Query{Content: "needle"}}
+	search := treesearch.Search{Content: "needle"}
 	found, totals, err := tr.run(t.Context(), search, carryOn)
 	if want := (treesearch.Totals{Searched: 6, Matches: 1, Unreadable: 3}); totals != want || err != nil || found[0] != "/t/public needle" {
 		t.Errorf("got %q, %+v, %v; want /t/public and %+v", found, totals, err, want)

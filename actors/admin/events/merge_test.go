@@ -31,8 +31,8 @@ func mergeCrashes(size wire.ServerID, crashes []crash) (merged []Event, reports 
 			for peer := wire.ServerID(1); peer <= size; peer++ {
 				at := start.Add(c.at + time.Duration(i)*100*time.Millisecond + time.Duration(peer)*time.Millisecond)
 				if peer != c.server {
-					reports = append(reports, linkReport{by: peer, Event: event.Event{Type: change, Server: c.server, Time: at}},
-						linkReport{by: c.server, Event: event.Event{Type: change, Server: peer, Time: at}})
+					reports = append(reports, linkReport{by: peer, Type: change, Server: c.server, Time: at},
+						linkReport{by: c.server, Type: change, Server: peer, Time: at})
 				}
 			}
 		}

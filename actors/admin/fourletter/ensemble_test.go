@@ -129,7 +129,7 @@ func TestAnswer_ReportsLeaderlessMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.State.Membership.Store(&membership.View{Membership: logged, Facts: membership.Facts{Version: 0x100000002}})
+	w.State.Membership.Store(&membership.View{Membership: logged, Version: 0x100000002})
 	if conf := string(w.Answer("conf", nil, d)); !strings.HasSuffix(conf, "\nserver.2=b:1:2:participant\nversion=100000002") {
 		t.Errorf("conf after a reconfig:\n%s\nwant it to end with the new members and version", conf)
 	}

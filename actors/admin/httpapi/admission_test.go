@@ -94,7 +94,7 @@ func TestAccess_ARelayedRequestKeepsItsChannel(t *testing.T) {
 }
 
 func TestAccess_ACallerWhoIsNotAdmittedGetsNoPath(t *testing.T) {
-	for _, route := range strings.Fields(`/commands/watch_list /commands/watch_list?path=/private/secret-name /commands/watches
+	for route := range strings.FieldsSeq(`/commands/watch_list /commands/watch_list?path=/private/secret-name /commands/watches
 		/commands/watches_by_path /commands/dump /commands/top /api/v1/commands/wchp /api/v1/commands/wchc /api/v1/commands/dump`) {
 		for header, want := range map[string]bool{"": false, "ip": false, "digest dan:d": false, "sasl ann:wrong": false, "sasl ann:a": true} {
 			f := newProtectedServer(t)

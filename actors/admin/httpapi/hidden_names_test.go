@@ -10,7 +10,6 @@ import (
 
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
-	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
@@ -27,7 +26,7 @@ func useHiddenPath(f *fakeServer) {
 	f.tree.WatchesByPath = map[string][]wire.SessionID{path: {1}}
 	f.tree.WatchesBySession = map[wire.SessionID][]string{1: {path}}
 	f.tree.SessionEphemerals = f.tree.WatchesBySession
-	f.tree.LargeZnodes = []responder.LargeZnode{{LargeZnode: znode.LargeZnode{Path: path}, RestrictiveACLs: acls}}
+	f.tree.LargeZnodes = []responder.LargeZnode{{Path: path, RestrictiveACLs: acls}}
 	f.sample = responder.WatchSample{Watches: map[string]int{path: 1, path + "//invalid": 1}, RestrictiveACLs: f.tree.RestrictiveACLs}
 	f.znodes[path] = responder.InspectResult{Watchers: responder.Watchers{Paths: f.tree.WatchesByKind, RestrictiveACLs: acls}}
 	f.options.Events.Publish(event.Event{Type: event.SessionEnded, Path: path})

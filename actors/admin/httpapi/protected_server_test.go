@@ -54,7 +54,7 @@ func newProtectedServer(t *testing.T) *fakeServer {
 		return f.Inspect(&responder.Inspect{Path: path, Auth: ids}, within)
 	}
 	f.options.MeasureSizes = func(uint32, int, time.Duration) (*responder.SubtreeSizes, error) {
-		return &responder.SubtreeSizes{Sizes: znode.Sizes{ByBranch: map[string]znode.SubtreeSize{"/private/secret-name": {Nodes: 1}}}}, nil
+		return &responder.SubtreeSizes{ByBranch: map[string]znode.SubtreeSize{"/private/secret-name": {Nodes: 1}}}, nil
 	}
 	return f
 }

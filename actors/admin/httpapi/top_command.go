@@ -79,7 +79,7 @@ func (s *commandService) top(q *commandRequest) (*adminapi.Top, error) {
 	case "", "ensemble":
 		members = s.peerUsage.get(c, r)
 	case "server":
-		members = []memberUsage{{MemberResult: adminapi.MemberResult{ID: r.ReportedBy}}}
+		members = []memberUsage{{ID: r.ReportedBy}}
 	default:
 		return nil, refusal(http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
 	}

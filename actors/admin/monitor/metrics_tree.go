@@ -65,7 +65,7 @@ func watchesFiredMetric(name, help string, event wire.EventType) Metric {
 }
 
 func summedVolume(v responder.SizeStats) SummaryValue {
-	return SummaryValue{Totals: metrics.Totals{Count: v.Count, Sum: v.Sum, Min: v.Min, Max: v.Max}, UnitDivisor: 1}
+	return SummaryValue{Count: v.Count, Sum: v.Sum, Min: v.Min, Max: v.Max, UnitDivisor: 1}
 }
 
 func byNamespace(kind Kind, name, help string, read func(d *responder.TreeStats, give func(string, any))) Metric {

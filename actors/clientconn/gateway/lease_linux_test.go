@@ -77,7 +77,7 @@ func TestDisconnectExpired_ResetsAConnectionWhoseOutputCouldStillArrive(t *testi
 			h.Send(conn, &responder.ConnectResult{})
 			h.Send(conn, &responder.Attached{Session: 7, Generation: 1})
 			const size = 900_000
-			h.Send(conn, &responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent},
+			h.Send(conn, &responder.Deliver{Replies: []wire.Reply{{Xid: wire.XidWatchEvent,
 				Body: &wire.WatchEvent{Path: string(make([]byte, size))}}}})
 			wait.Until(t, "the event is written", func() bool { return g.o.Metrics.Traffic.BytesOut.Load() > size })
 

@@ -14,7 +14,6 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/telemetry/disconnects"
-	"troupe/actors/security/authn"
 	"troupe/actors/security/sasl"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/sessions"
@@ -26,7 +25,7 @@ func attached(t *testing.T, auth *Authenticator, certificate ...wire.ID) *Sessio
 	registry := metrics.NewRegistry()
 	s := New(Options{RemoteIP: "127.0.0.1", Identities: certificate, Stats: &metrics.Connection{Remote: netip.MustParseAddrPort("127.0.0.1:1")},
 		Settings: &Settings{SharedLimits: testShared(100, 1, 4), Auth: auth, Metrics: registry, Log: zerolog.Nop(),
-			DisconnectLog: disconnects.New(nil, zerolog.Nop()), Limits: connection.Limits{MaxSessionTimeout: time.Hour}}})
+			DisconnectLog: disconnects.New(nil, zerolog.Nop()), MaxSessionTimeout: time.Hour}})
 	t.Cleanup(s.o.DisconnectLog.Close)
 	s.conn.Connect(&wire.ConnectRequest{Timeout: 600_000}, connection.ServeAll, time.Now(), nil)
 	s.conn.OnSessionVerified(&responder.ConnectResult{}, nil)
@@ -52,7 +51,7 @@ func describeAuth(p connection.AuthResult) string {
 }
 
 func TestAuthenticate_DecidesByTheCurrentCredentials(t *testing.T) {
-	current := &Authenticator{Settings: authn.Settings{SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", EnsembleNames: []string{"prod"}}}
+	current := &Authenticator{SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", EnsembleNames: []string{"prod"}}
 	auth := func(scheme, credentials string) wire.Request {
 		return &wire.Auth{Scheme: scheme, Auth: []byte(credentials)}
 	}

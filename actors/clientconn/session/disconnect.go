@@ -62,8 +62,7 @@ func (s *Session) closeError(e *connection.CloseReason) error {
 // setCloseReason records why the connection closes. A server-side disconnect takes precedence over the errors that
 // follow from it.
 func (s *Session) setCloseReason(why error) {
-	var cut *disconnects.Error
-	if !errors.As(s.closeReason, &cut) {
+	if _, ok := errors.AsType[*disconnects.Error](s.closeReason); !ok {
 		s.closeReason = why
 	}
 }

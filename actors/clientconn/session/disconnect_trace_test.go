@@ -178,8 +178,8 @@ func TestTrace_ShowsASASLFailureThatTheClientIsNotTold(t *testing.T) {
 		read := f.traceErrors()
 		f.connect()
 		f.tell(framesOf(&wire.Sasl{Token: []byte{}}))
-		failure := responder.Failure{From: 0, To: 1}
-		failure.Reason = "wrong password"
+		failure := responder.Failure{From: 0, To: 1,
+			Reason: "wrong password"}
 		f.tell(&responder.Deliver{Replies: []wire.Reply{{}}, TraceNotes: &responder.TraceNotes{Failures: []responder.Failure{failure}}})
 		expectEqual(f.T, "the trace", read(), "0x7 sasl AuthFailed wrong password\n")
 	})

@@ -16,7 +16,7 @@ func TestSession_DryRunsACreateOnlyAfterManyLoneOnesHaveFailed(t *testing.T) {
 	create := requestFrame(1, &wire.Create{Path: "/a", ACL: wire.OpenACL})
 	answer := func(code wire.ErrorCode, m responder.Deliver) {
 		t.Helper()
-		m.Replies = []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Err: code}}}
+		m.Replies = []wire.Reply{{Xid: 1, Err: code}}
 		tell(&m)
 		expectReplies(t, client, 1)
 	}

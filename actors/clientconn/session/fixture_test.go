@@ -19,7 +19,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/logtest"
-	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/internal/telemetry/disconnects"
 	"troupe/actors/protoactor"
@@ -59,8 +58,8 @@ func withFixture(t *testing.T, test func(*fixture)) {
 		f.Options = Options{ID: 1, RemoteIP: "127.0.0.1", ReleaseSlot: func() {}, Tree: f.recorder(0), Role: f.recorder(1), Gateway: f.recorder(2),
 			Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")),
 			Settings: &Settings{SharedLimits: testShared(100, 1<<20, 1<<25), MaxOutstanding: 10, MaxFrameBytes: 1 << 20, ConnectTimeout: 10 * time.Second,
-				Limits: connection.Limits{MaxSessionTimeout: time.Hour, MaxLeaderWait: 3 * time.Second},
-				Auth:   new(Authenticator), FourLetterWords: fakeWords{}, Metrics: registry, Log: log, DisconnectLog: disconnects.New(nil, log)}}
+				MaxSessionTimeout: time.Hour, MaxLeaderWait: 3 * time.Second,
+				Auth: new(Authenticator), FourLetterWords: fakeWords{}, Metrics: registry, Log: log, DisconnectLog: disconnects.New(nil, log)}}
 		f.client, f.Conn = net.Pipe()
 		go func() {
 			for b := range f.input {

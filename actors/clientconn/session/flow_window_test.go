@@ -191,7 +191,7 @@ func TestFlow_EarlyPingRepliesArePacedAndShowNoNewZxid(t *testing.T) {
 		f.send(getDataFrame(1), getDataFrame(2), setDataFrame(1), pingFrame, pingFrame)
 		expectPing(3)
 		f.pass(300 * time.Millisecond)
-		f.tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Zxid: 5}}}}, deliverReplies(2))
+		f.tell(&responder.Deliver{Replies: []wire.Reply{{Xid: 1, Zxid: 5}}}, deliverReplies(2))
 		f.expectReplies("1 Ok, 2 Ok")
 		expectPing(5)
 		f.tell(deliverReplies(1, wire.XidPing, wire.XidPing))

@@ -29,7 +29,7 @@ func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 	var want wire.Encoder
 	var replies []wire.Reply
 	for i, b := range slices.Repeat(bodies, 4) {
-		replies = append(replies, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.Xid(i + 1)}, Body: b})
+		replies = append(replies, wire.Reply{Xid: wire.Xid(i + 1), Body: b})
 		want.ReplyFrame(&replies[i])
 	}
 	tell(&responder.Deliver{Replies: replies})
@@ -71,7 +71,7 @@ func TestSession_DryRunsLargeWritesUntilOneSucceeds(t *testing.T) {
 		}
 	}
 	answer := func(code wire.ErrorCode, body wire.Body) {
-		tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: xid, Err: code}, Body: body}}})
+		tell(&responder.Deliver{Replies: []wire.Reply{{Xid: xid, Err: code, Body: body}}})
 		if _, err := io.CopyN(io.Discard, client, 1); err != nil {
 			t.Fatal(err)
 		}

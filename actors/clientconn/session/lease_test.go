@@ -14,7 +14,7 @@ import (
 )
 
 func deliverEvent() *responder.Deliver {
-	return &responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{Path: "/"}}}}
+	return &responder.Deliver{Replies: []wire.Reply{{Xid: wire.XidWatchEvent, Body: &wire.WatchEvent{Path: "/"}}}}
 }
 
 func TestSession_SendsNothingPastItsLease(t *testing.T) {

@@ -63,7 +63,7 @@ func (s *Session) onPingOverdue(c actor.Context) {
 		p.answeredEarly++
 		s.o.Stats.LastReply.Store(time.Now().UnixMilli())
 		e := wire.Encoder{Xid64: s.xidWidener()}
-		e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing, Zxid: p.zxid}})
+		e.ReplyFrame(&wire.Reply{Xid: wire.XidPing, Zxid: p.zxid})
 		if !s.write(c, e.Bytes()) {
 			return
 		}

@@ -35,7 +35,7 @@ func expectReplies(t *testing.T, from io.Reader, xids ...wire.Xid) {
 func deliverReplies(xids ...wire.Xid) *responder.Deliver {
 	m := new(responder.Deliver)
 	for _, xid := range xids {
-		m.Replies = append(m.Replies, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid}})
+		m.Replies = append(m.Replies, wire.Reply{Xid: xid})
 	}
 	return m
 }

@@ -15,7 +15,7 @@ func TestSession_QueuesAnyNumberOfEventsWhileMemoryIsFree(t *testing.T) {
 	const transactions, eventsEach = 300, 1000
 	client, _, tell := resumed(t)
 	var frame wire.Encoder
-	event := wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{Path: "/tables/segment-of-an-ordinary-length"}}
+	event := wire.Reply{Xid: wire.XidWatchEvent, Body: &wire.WatchEvent{Path: "/tables/segment-of-an-ordinary-length"}}
 	frame.ReplyFrame(&event)
 	for range transactions {
 		tell(&responder.Deliver{Replies: slices.Repeat([]wire.Reply{event}, eventsEach)})

@@ -184,7 +184,7 @@ func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver, now
 		op, request, batch := requests.next()
 		x := explain.Exchange{Op: op, Request: request, Reply: r}
 		if op == wire.OpSasl && r.Err == wire.OK && m.TraceNotes.FailureOf(i) != nil { // the reply hides the failure from the client
-			x.Reply = &wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.AuthFailed}}
+			x.Reply = &wire.Reply{Err: wire.AuthFailed}
 		}
 		oversized := s.noteIfOversized(&x, now)
 		if w.wants(&x, batch) {
@@ -209,7 +209,7 @@ func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver, now
 func (s *Session) traceUnanswered(t *requesttrace.Trace, reason string) {
 	w := traceWriter{Trace: t, conn: s.traces, now: time.Now()}
 	defer w.close()
-	lost := wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.ConnectionLoss}}
+	lost := wire.Reply{Err: wire.ConnectionLoss}
 	requests := requestCursor{batches: s.outstanding}
 	for op, request, batch := requests.next(); batch != nil; op, request, batch = requests.next() {
 		if x := (explain.Exchange{Op: op, Request: request, Reply: &lost, Note: reason}); w.wants(&x, batch) {

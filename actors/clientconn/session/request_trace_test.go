@@ -71,8 +71,8 @@ func TestTrace_ShowsWhatItsFilterSelects(t *testing.T) {
 		tell(framesOf(&wire.Auth{Scheme: "digest", Auth: []byte("bob:SECRET")}, &wire.Ping{}))
 		tell(framesOf(&wire.GetData{Path: "/b"}, &wire.SetData{Path: "/a", Data: []byte("SECRET")}))
 		tell(&responder.Deliver{
-			Replies: []wire.Reply{{}, {}, {ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{Path: "/a"}},
-				{ReplyHeader: wire.ReplyHeader{Err: wire.NoAuth}}},
+			Replies: []wire.Reply{{}, {}, {Xid: wire.XidWatchEvent, Body: &wire.WatchEvent{Path: "/a"}},
+				{Err: wire.NoAuth}},
 			TraceNotes: &responder.TraceNotes{Failures: []responder.Failure{{From: 3, To: 4}}, Withheld: []responder.WithheldEvent{{Path: "/b"}}}})
 		tell(&Close{Reason: disconnects.NewError(badRequest, "error", "SECRET")})
 		for hasEnded := false; !hasEnded; {
@@ -127,9 +127,9 @@ func TestTrace_ShowsTheOutcomeOfAConnectWithoutThePassword(t *testing.T) {
 func TestFailures_AreCountedByOperationAndCode(t *testing.T) {
 	s := attached(t, nil)
 	s.count(framesOf(&wire.GetData{}, &wire.GetData{}, &wire.GetData{}, &wire.Delete{}))
-	replies := []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent}, Body: &wire.WatchEvent{}}}
+	replies := []wire.Reply{{Xid: wire.XidWatchEvent, Body: &wire.WatchEvent{}}}
 	for _, code := range []wire.ErrorCode{wire.OK, wire.NoNode, wire.NoAuth, wire.NoAuth} {
-		replies = append(replies, wire.Reply{ReplyHeader: wire.ReplyHeader{Err: code}})
+		replies = append(replies, wire.Reply{Err: code})
 	}
 	s.countFailures(replies)
 	var got []string

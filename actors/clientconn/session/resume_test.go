@@ -13,7 +13,6 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admission"
-	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/internal/data/tree"
 	"troupe/actors/internal/telemetry/disconnects"
@@ -56,7 +55,7 @@ func connecting(t *testing.T, id wire.SessionID, all *SharedLimits, prepare ...f
 	s := New(Options{Conn: server, ReleaseSlot: func() {}, ID: 1, RemoteIP: "127.0.0.1", Gateway: note, Tree: note, Role: note,
 		Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: all, MaxOutstanding: 10,
 			MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute,
-			Limits: connection.Limits{MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
+			MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute, Metrics: registry,
 			Auth: new(Authenticator), Log: zerolog.Nop(), DisconnectLog: disconnects.New(nil, zerolog.Nop())}})
 	for _, f := range prepare {
 		f(s)
@@ -173,7 +172,7 @@ func TestSession_DryRunsLargeWritesBeforeProposing(t *testing.T) {
 			t.Fatalf("got %d writes, the first of %d bytes; want one of %d to %d bytes", len(m.Requests), len(m.Requests[0].Body), least, most)
 		}
 	}
-	reply := []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Err: wire.BadVersion}}}
+	reply := []wire.Reply{{Xid: 1, Err: wire.BadVersion}}
 
 	trial()
 	tell(&responder.Deliver{Replies: reply, AnsweredSyncs: 1})
@@ -226,7 +225,7 @@ func TestSession_CloseFlushesEarlierLargeReplies(t *testing.T) {
 	write(t, client, e.Bytes())
 	must[*responder.Requests](t, asked)
 	must[*sessions.Submit](t, asked)
-	large := []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1}, Body: &wire.DataReply{Data: make([]byte, 16<<20)}}}
+	large := []wire.Reply{{Xid: 1, Body: &wire.DataReply{Data: make([]byte, 16<<20)}}}
 	e.Reset()
 	e.ReplyFrame(&large[0])
 	tell(&responder.Deliver{Replies: large})
@@ -243,7 +242,7 @@ func TestSession_CloseFlushesEarlierLargeReplies(t *testing.T) {
 			over = nil
 		}
 	}
-	tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 2}}}})
+	tell(&responder.Deliver{Replies: []wire.Reply{{Xid: 2}}})
 	tell(&responder.Ended{Reason: "closed by the client"})
 	if b, err := io.ReadAll(client); err != nil || len(b) < wire.ReplyHeaderSize {
 		t.Errorf("got %x, %v; want a reply before the close", b, err)
@@ -297,7 +296,7 @@ func TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies(t *testing.T) {
 	must[*responder.Requests](t, asked)
 	must[*sessions.Submit](t, asked)
 	must[*responder.Sync](t, asked)
-	tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1}, Body: &wire.DataReply{Data: make([]byte, 32<<20)}}}})
+	tell(&responder.Deliver{Replies: []wire.Reply{{Xid: 1, Body: &wire.DataReply{Data: make([]byte, 32<<20)}}}})
 	tell(&responder.Ended{Reason: "moved"})
 	must[*tree.Drain](t, asked)
 	if got := all.LaneUsage(admission.LaneWrites); got != 4 {
@@ -325,8 +324,8 @@ func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 func TestSession_LastZxidIgnoresWatchEvents(t *testing.T) {
 	registry := metrics.NewRegistry()
 	s := New(Options{Stats: registry.AddConnection(1, netip.AddrPort{}), Settings: &Settings{SharedLimits: testShared(1, 1, 1<<25), Metrics: registry}})
-	s.markReplied(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Zxid: 5}},
-		{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0)}, Body: &wire.WatchEvent{}}}}, 1, nil)
+	s.markReplied(&responder.Deliver{Replies: []wire.Reply{{Xid: 1, Zxid: 5},
+		{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0), Body: &wire.WatchEvent{}}}}, 1, nil)
 	if z := s.o.Stats.LastZxid.Load(); z != 5 {
 		t.Errorf("got %#x; want last zxid 5", z)
 	}

@@ -39,7 +39,7 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 	} {
 		c.auth.NewSASLServer = func() sasl.Server { return sasl.NewDigestServer(users) }
 		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(),
-			Limits: connection.Limits{MinSessionTimeout: time.Second}}
+			MinSessionTimeout: time.Second}
 		if c.required != "" {
 			settings.RequiredAuthSchemes = []string{c.required}
 		}

@@ -20,7 +20,7 @@ func TestSlowRequest_IsLoggedWithItsStagesAndWithoutItsData(t *testing.T) {
 			f.send(requests...)
 			f.Metrics.WriteStages.Record(metrics.StageLogged, 5, time.Now().Add(300*time.Millisecond))
 			f.pass(time.Second)
-			f.tell(&responder.Deliver{Replies: slices.Repeat([]wire.Reply{{ReplyHeader: wire.ReplyHeader{Zxid: 5}}}, len(requests))})
+			f.tell(&responder.Deliver{Replies: slices.Repeat([]wire.Reply{{Zxid: 5}}, len(requests))})
 			f.read()
 		}
 		answerSlowly(requestFrame(1, &wire.SetData{Path: "/a", Data: []byte("SECRET")}))

@@ -42,7 +42,7 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	if err != nil {
 		return nil, err
 	}
-	t := &translator{Translation: Translation{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root,
+	t := &translator{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}, file: path, root: root,
 		read: map[*keeperfile.Element]bool{}}
 	if root.Find("keeper_server") == nil {
 		t.missingKey("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")

@@ -106,7 +106,7 @@ func TestFollower_LeavesOldLeaderOnceTheOthersHaveTakenOver(t *testing.T) {
 	for phase, leaves := range map[peermsg.MigrationPhase]bool{peermsg.MigrationFollowing: false, peermsg.MigrationTakenOver: true} {
 		d := rejoining(t)
 		d.connect(t, peermsg.PacketLeaderInfo, peermsg.PacketDiff, peermsg.PacketNewLeader, peermsg.PacketUpToDate)
-		d.o.OldEnsemble.peers[2] = Peer{Migration: peermsg.Migration{Phase: phase}}
+		d.o.OldEnsemble.peers[2] = Peer{Phase: phase}
 		d.passPeerTimeout()
 		if hasSent[*txlog.Flush](d) != leaves || hasSent[*peer.Suspended](d) != leaves {
 			t.Errorf("with a peer that is %s: sent %v, want to leave = %t", phase, d.sent, leaves)

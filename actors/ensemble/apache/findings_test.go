@@ -41,8 +41,8 @@ func TestDryRun_ReportsOnlyWhatConcernsItsMethod(t *testing.T) {
 }
 
 func TestWeakestClient(t *testing.T) {
-	needsCertificate := config.Secure{Port: 2281, Only: true}
-	needsCertificate.ClientAuth = tls.RequireAndVerifyClientCert
+	needsCertificate := config.Secure{Port: 2281, Only: true,
+		ClientAuth: tls.RequireAndVerifyClientCert}
 	requires := func(schemes ...string) config.Secure { return config.Secure{Login: config.Login{Required: schemes}} }
 	for name, c := range map[string]struct {
 		secure config.Secure

@@ -74,7 +74,7 @@ type Follower struct {
 
 // New returns a Follower actor.
 func New(o Options) *Follower {
-	return &Follower{o: o, packer: schema.NewPacker(), since: time.Now(), stop: func() {}, stopPeers: func() {}, cutover: cutover{isVoter: o.WasVoter}}
+	return &Follower{o: o, packer: schema.NewPacker(), since: time.Now(), stop: func() {}, stopPeers: func() {}, isVoter: o.WasVoter}
 }
 
 // Receive implements actor.Actor.

@@ -7,7 +7,6 @@ import (
 	"troupe/cluster/apache"
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // ZooKeeper's leader sends TRUNC with the last zxid that it has applied, which under load is behind those that it has
@@ -17,7 +16,7 @@ func TestFollower_NeedsASnapshotIfTheLeaderTruncatesWhatTheLogHasAsCommitted(t *
 	d := rejoining(t)
 	d.connect(t)
 	d.step(d, apache.Received{Packet: &peermsg.Packet{Kind: peermsg.PacketInform},
-		Txn: &peermsg.ApacheTxn{Record: schema.Record{Zxid: committed, Op: wire.OpSetData}}})
+		Txn: &peermsg.ApacheTxn{Zxid: committed, Op: wire.OpSetData}})
 	d.disconnect()
 	d.sent = nil
 

@@ -25,7 +25,7 @@ func TestInPlaceCutover_NeedsProofForEveryOldServer(t *testing.T) {
 		{old: "", progress: peermsg.InPlaceProgress{OldServerMode: "leader"}, want: "not known to have"},
 		{old: one, progress: peermsg.InPlaceProgress{HasClientPorts: true}, want: "does not serve"},
 	} {
-		machine := Peer{Line: membership.Server{ID: 1}, Migration: peermsg.Migration{InPlace: c.progress}, Err: c.err}
+		machine := Peer{Line: membership.Server{ID: 1}, InPlace: c.progress, Err: c.err}
 		got := strings.Join(inPlaceObstacles(parseOldMembership(c.old, "a:2888"), []Peer{machine}), ". ")
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)

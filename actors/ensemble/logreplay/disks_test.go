@@ -18,7 +18,6 @@ import (
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire"
-	"troupe/wire/peermsg"
 )
 
 // The histories of a disk that the tables of this package share.
@@ -58,7 +57,7 @@ func imported(d *datatest.Disk) {
 
 func restored(d *datatest.Disk) {
 	imported(d)
-	d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{RestorePoint: peermsg.RestorePoint{ID: "backup"}}))
+	d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{ID: "backup"}))
 }
 
 func recoveredFor(voters ...wire.ServerID) func(*datatest.Disk) {

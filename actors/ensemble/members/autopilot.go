@@ -24,9 +24,7 @@ func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
 		return nil
 	}
 	return &leader.AutopilotOptions{
-		Options: autopilot.Options{
-			Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter,
-		},
+		Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter,
 		Membership: e.active.Load,
 		CompleteLeaderView: func(v *autopilot.LeaderView) {
 			v.AddressChanges = e.published.Load().addressChanges

@@ -28,7 +28,7 @@ func CheckSource(cfg *config.Config, data logreplay.VerifyResult) (r SourceRepor
 		defer names.Close()
 		stored, err := metadata.MembershipOf(cfg.DataDir, nil)
 		start := membership.Start{Last: cfg.List(), Held: serversAt(strings.Fields(stored.HeldAddresses)...),
-			Facts: membership.Facts{Self: cfg.MyID, SelfManaged: true, File: cfg.List()}}
+			Self: cfg.MyID, SelfManaged: true, File: cfg.List()}
 		if holdAtStart(start, cfg, names) != nil {
 			r.Warnings = []string{errSelfManagedDialHeld.Error()}
 		}

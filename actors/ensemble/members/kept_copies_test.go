@@ -16,7 +16,7 @@ import (
 func keepCopy(t *testing.T, l *lostWritesReports, content peermsg.CopyContent) string {
 	dir := filepath.Join(l.o.Config.DataDir, "troupe.before-20270101T000000Z")
 	require.NoError(t, os.Mkdir(dir, 0o700))
-	require.NoError(t, metadata.WriteCopyNote(dir, metadata.CopyNote{KeptCopy: peermsg.KeptCopy{Directory: dir, CopyContent: content}}))
+	require.NoError(t, metadata.WriteCopyNote(dir, metadata.CopyNote{Directory: dir, CopyContent: content}))
 	require.NoError(t, l.syncKeptCopies())
 	return dir
 }
@@ -58,7 +58,7 @@ func TestKeptCopies_AreWarnedOfUntilAcknowledgedOrDeleted(t *testing.T) {
 
 func TestLostWritesReports_NameTheCopyWhileItExists(t *testing.T) {
 	l := &loadServer(t, threeVoters).lostWritesReports
-	l.mergeLostWrites([]peermsg.LostWrites{{LossID: peermsg.LossID{Server: 1, Zxid: 9}}, {LossID: peermsg.LossID{Server: 2, Zxid: 9}}})
+	l.mergeLostWrites([]peermsg.LostWrites{{Server: 1, Zxid: 9}, {Server: 2, Zxid: 9}})
 	dir := keepCopy(t, l, peermsg.CopyContent{Cause: peermsg.CopyDiverged, FirstLostZxid: 4, Zxid: 9})
 	for _, want := range []string{"server 1 had writes from zxid 0x4 up to zxid 0x9", dir + " --from-zxid 0x4 --to-zxid 0x9`", "server 2 had writes up to"} {
 		if got := l.o.State.StatusText(); !strings.Contains(got, want) {

@@ -84,9 +84,9 @@ func TestActiveView_ReconfigReplacesTheFile(t *testing.T) {
 func TestMemberFile_KeepsTheLastMembershipThatListedThisServer(t *testing.T) {
 	f := &loadServer(t, threeVoters).memberFile
 	listed := parseMembership(t, threeVoters)
-	require.NoError(t, f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: listed}, false))
+	require.NoError(t, f.storeStaticMember(&membership.View{Self: 1, Membership: listed}, false))
 	others := membership.Membership{Servers: listed.Servers[1:]}
-	require.NoError(t, f.storeStaticMember(&membership.View{Facts: membership.Facts{Self: 1}, Membership: others}, false))
+	require.NoError(t, f.storeStaticMember(&membership.View{Self: 1, Membership: others}, false))
 	require.NoError(t, f.loadMemberState())
 	if f.stored.ServerID != 1 || f.stored.Config != listed.String() {
 		t.Errorf("stored %+v, want server 1 of three", f.stored)
@@ -189,7 +189,7 @@ func TestDiscoveryEndpoint_RefusesAJoinWithAnInvalidLine(t *testing.T) {
 func TestDiscoveryEndpoint_ExplainsWhyAServerCannotJoinFromAHeldAddress(t *testing.T) {
 	d := &loadServer(t, threeVoters).discoveryEndpoint
 	members := parseMembership(t, threeVoters)
-	d.view.hold.current.Store(membership.Start{Last: members, Facts: membership.Facts{Self: 1, SelfManaged: true, File: members}}.Hold())
+	d.view.hold.current.Store(membership.Start{Last: members, Self: 1, SelfManaged: true, File: members}.Hold())
 	request := peermsg.NodeInfo{Request: peermsg.RequestJoin, ServerLine: "127.0.0.3:1:2"}
 	answer := d.answerDiscovery(t.Context(), peerrpc.Caller{Info: request, Authenticated: true})
 	for _, want := range []string{"old address 127.0.0.3:1", "troupe ensemble force-leave"} {
@@ -204,7 +204,7 @@ func TestDiscoveryEndpoint_ExplainsWhyAServerCannotJoinFromAHeldAddress(t *testi
 
 func TestLostWritesReports_AreStoredAndShownUntilAcknowledged(t *testing.T) {
 	l := &loadServer(t, threeVoters).lostWritesReports
-	reports := []peermsg.LostWrites{{LossID: peermsg.LossID{Server: 2, Zxid: 5}}}
+	reports := []peermsg.LostWrites{{Server: 2, Zxid: 5}}
 	l.ReportLostWrites(reports)
 	l.actors.diskUsers.Wait()
 	stored, err := metadata.LostWrites(l.o.Config.DataDir, nil)

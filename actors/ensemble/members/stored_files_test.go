@@ -147,7 +147,7 @@ func TestAbsentVoters_AreStoredUntilEachConnects(t *testing.T) {
 func TestHold_IsStoredForTheNextStartUntilItEnds(t *testing.T) {
 	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
 	members := parseMembership(t, threeVoters)
-	hold := membership.Start{Last: members, Facts: membership.Facts{Self: 1, SelfManaged: true, File: members}}.Hold()
+	hold := membership.Start{Last: members, Self: 1, SelfManaged: true, File: members}.Hold()
 	for _, current := range []*membership.Hold{hold, nil} {
 		a.hold.current.Store(current)
 		require.NoError(t, a.storeHold())

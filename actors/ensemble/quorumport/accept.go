@@ -54,7 +54,7 @@ func (p *Port) acceptAll(l net.Listener) {
 // accept admits and authenticates a connection, and passes it on.
 func (p *Port) accept(raw net.Conn) {
 	tuneRetransmission(raw)
-	c := &Inbound{Socket: Socket{Conn: raw}, port: p}
+	c := &Inbound{Conn: raw, port: p}
 	c.ctx, c.cancel = context.WithCancel(p.done)
 	err := p.admit(c)
 	var isRequest bool

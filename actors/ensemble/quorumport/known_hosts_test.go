@@ -26,7 +26,7 @@ func (p *testPort) addServer3() {
 
 // withResolver returns a port whose DNS queries use connections from dial.
 func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)) *testPort {
-	p := &testPort{Port: Port{done: t.Context()}}
+	p := &testPort{done: t.Context()}
 	p.memberHosts.port = &p.Port
 	p.o.Resolver = resolver.New(resolver.Options{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }})
 	t.Cleanup(p.o.Resolver.Close)

@@ -53,8 +53,7 @@ func (f *LogFilter) Reset() {
 
 // ErrorWithoutPorts returns an error's text without the connection's ports, which differ each time.
 func ErrorWithoutPorts(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Op + " " + strings.TrimPrefix(op.Err.Error(), op.Op+": ") // a system call's error names the operation again
 	}
 	return err.Error()

@@ -58,7 +58,7 @@ func Parse(file, name string, property func(name string) (string, bool)) (sectio
 			section, found, err = nil, false, refused
 		}
 	}()
-	p := &parser{scanner: scanner{rest: lineEnds.Replace(file), line: 1, previousLine: 1}, property: property}
+	p := &parser{rest: lineEnds.Replace(file), line: 1, previousLine: 1, property: property}
 	p.next()
 	for p.kind != tokenEOF {
 		switch isWanted := p.isText() && p.text == name; {

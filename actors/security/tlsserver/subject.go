@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"encoding/hex"
+	"slices"
 	"strings"
 	"unicode/utf16"
 )
@@ -38,9 +39,9 @@ func formatDN(der []byte) (string, error) {
 		return "", err
 	}
 	var parts []string
-	for i := len(name) - 1; i >= 0; i-- {
+	for _, n := range slices.Backward(name) {
 		var values []string
-		for _, a := range name[i] {
+		for _, a := range n {
 			values = append(values, a.String())
 		}
 		parts = append(parts, strings.Join(values, "+"))

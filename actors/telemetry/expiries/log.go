@@ -153,7 +153,7 @@ func (l *Log) update(change func()) {
 func (l *Log) entryOf(id wire.SessionID) *entry {
 	e := l.bySession[id]
 	if e == nil {
-		e = &entry{Report: Report{Session: id}}
+		e = &entry{Session: id}
 		e.element = l.pending.PushBack(e)
 		l.bySession[id] = e
 	}

@@ -115,8 +115,8 @@ func (f *image) serve(dir string) error {
 		OnAdd: func(ctx context.Context) {
 			root.AddChild(imageName, root.NewPersistentInode(ctx, f, fs.StableAttr{}), false)
 		},
-		MountOptions: fuse.MountOptions{DirectMountStrict: true, DisableSplice: true, MaxBackground: 64, MaxWrite: 1 << 20,
-			ExtraCapabilities: fuse.CAP_ASYNC_DIO},
+		DirectMountStrict: true, DisableSplice: true, MaxBackground: 64, MaxWrite: 1 << 20,
+		ExtraCapabilities: fuse.CAP_ASYNC_DIO,
 	})
 	return err
 }

@@ -73,7 +73,7 @@ func (a *Activity) OnSession(id wire.SessionID, how SessionChange) {
 		if a.sessions[id] != nil {
 			return
 		}
-		a.sessions[id] = &sessionActivity{Reader: Reader{Session: id}, refused: make(map[string]bool)}
+		a.sessions[id] = &sessionActivity{Session: id, refused: make(map[string]bool)}
 	case Closed, Expired:
 		delete(a.sessions, id)
 		for znode, c := range a.claims {

@@ -35,7 +35,7 @@ func call(m *Monitor, r wire.Request, code wire.ErrorCode, body wire.Body) (isDe
 	request.ConnectRequestFrame(&wire.ConnectRequest{Session: 7})
 	request.RequestFrame(1, r)
 	reply.ConnectResponseFrame(&wire.ConnectResponse{Session: 7, Timeout: 4000})
-	reply.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: 1, Err: code}, Body: body})
+	reply.ReplyFrame(&wire.Reply{Xid: 1, Err: code, Body: body})
 	return exchange(tap, &request, &reply)
 }
 

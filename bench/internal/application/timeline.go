@@ -69,7 +69,7 @@ func (r *TimelineRecorder) OnSession(id wire.SessionID, change SessionChange) {
 	switch s := r.sessions[id]; {
 	case change == Opened:
 		r.opened++
-		r.sessions[id] = &SessionSpan{Span: Span{From: r.now()}, ID: id, Number: r.opened, connections: 1}
+		r.sessions[id] = &SessionSpan{From: r.now(), ID: id, Number: r.opened, connections: 1}
 	case s == nil:
 	case change == Resumed:
 		r.endDisconnection(s)
@@ -146,7 +146,7 @@ func (r *TimelineRecorder) OnExchange(x Exchange) {
 			r.endZnode(old)
 		}
 		if s := r.sessions[x.Session]; s != nil && isCreated && create.Mode.Ephemeral() {
-			r.znodes[znode] = ZnodeSpan{Span: Span{From: r.now()}, Path: znode, Owner: s.Number,
+			r.znodes[znode] = ZnodeSpan{From: r.now(), Path: znode, Owner: s.Number,
 				IsSequential: create.Mode.Sequential(), zxid: x.Header.Zxid}
 		}
 	}

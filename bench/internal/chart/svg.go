@@ -108,7 +108,7 @@ func (s Series) stroke() chartdraw.Style {
 func (s Span) fill() drawing.Color { return drawing.Color(orGrey(s.Color)).WithAlpha(50) }
 
 func textStyle(points float64) chartdraw.Style {
-	return chartdraw.Style{FontStyle: chartdraw.FontStyle{Font: chartdraw.GetDefaultFont(), FontSize: points, FontColor: grey(0x22)}}
+	return chartdraw.Style{Font: chartdraw.GetDefaultFont(), FontSize: points, FontColor: grey(0x22)}
 }
 
 func grey(level uint8) drawing.Color { return drawing.Color{R: level, G: level, B: level, A: 0xff} }

@@ -33,7 +33,7 @@ func (w *worker) transact(ctx context.Context) error {
 // listReadRequest returns a multiRead of several list znodes.
 func (o *Op) listReadRequest() wire.Request {
 	m := &wire.MultiRead{}
-	for _, path := range strings.Fields(o.Path) {
+	for path := range strings.FieldsSeq(o.Path) {
 		m.Ops = append(m.Ops, &wire.GetData{Path: path})
 	}
 	return m

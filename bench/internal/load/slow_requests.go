@@ -47,11 +47,12 @@ func (s *SlowRequestStats) share(stage string) float64 {
 }
 
 func (s *SlowRequestStats) String() string {
-	text := fmt.Sprintf("slow requests: %d", s.Requests)
+	var text strings.Builder
+	fmt.Fprintf(&text, "slow requests: %d", s.Requests)
 	for _, stage := range slowStages {
-		text += fmt.Sprintf(", %s %.0f %%", stage, 100*s.share(stage))
+		fmt.Fprintf(&text, ", %s %.0f %%", stage, 100*s.share(stage))
 	}
-	return text
+	return text.String()
 }
 
 // slowRequests returns the statistics of the slow requests that the servers have logged since the last call; nil if there are

@@ -344,7 +344,7 @@ func TestRunIdle_MeasuresAnEnsembleWithTLSAndAnObserver(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe)
 	o.Binary = servertest.TroupeBinary(t)
-	ensemble := load.IdleEnsemble{Ensemble: load.Ensemble{Voters: 2, Observers: 1}, RSABits: 2048}
+	ensemble := load.IdleEnsemble{Voters: 2, Observers: 1, RSABits: 2048}
 	r, err := load.RunIdle(wait.WithTimeout(t, 5*time.Minute), o, []load.IdleEnsemble{ensemble})
 	if err != nil || len(r.Rows) != 1 || len(r.Rows[0].CPUPercent) != 1 {
 		t.Fatalf("got %+v, %v; want one result", r, err)

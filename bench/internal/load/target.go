@@ -126,7 +126,7 @@ func (o *Options) serverSpec(name, dir string) servers.ServerSpec {
 // StartNoOpServer starts the no-op baseline for an ensemble of the given size, and returns its client address. self is the
 // binary to run, as in Options.ChildProcessBinary. Each read reply has valueBytes of data.
 func StartNoOpServer(dir, self string, size, valueBytes int) (addr string, stop func() error, err error) {
-	t, err := startNoOpTarget(dir, &Options{Options: runner.Options{ChildProcessBinary: self}, Servers: size, ValueBytes: valueBytes})
+	t, err := startNoOpTarget(dir, &Options{ChildProcessBinary: self, Servers: size, ValueBytes: valueBytes})
 	if err != nil {
 		return "", nil, err
 	}

@@ -103,10 +103,10 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	spec := Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Troupe, Dir: dir, Servers: 2, Observers: 1,
-		Config: []string{"syncLimit=3"}, ClassPath: "zookeeper.jar"}, Partitionable: true, PerServerConfig: func(server int) []string {
-		return [][]string{{"tickTime=100"}, {"initLimit="}, nil}[server]
-	}}
+	spec := Spec{Kind: servers.Troupe, Dir: dir, Servers: 2, Observers: 1,
+		Config: []string{"syncLimit=3"}, ClassPath: "zookeeper.jar", Partitionable: true, PerServerConfig: func(server int) []string {
+			return [][]string{{"tickTime=100"}, {"initLimit="}, nil}[server]
+		}}
 	e, err := New(spec)
 	if err != nil {
 		t.Fatal(err)

@@ -80,13 +80,13 @@ func (m *Machine) describe(began time.Time, heap string) string {
 	if m.FileSystem != "" {
 		data = ", data on " + m.FileSystem
 	}
-	versions := ""
+	var versions strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(m.ServerVersions)) {
-		versions += fmt.Sprintf(" %s version: %s.", name, m.ServerVersions[name])
+		fmt.Fprintf(&versions, " %s version: %s.", name, m.ServerVersions[name])
 	}
 	return fmt.Sprintf("%s, %d cores (%s), Linux %s%s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
 		began.Format("2006-01-02 15:04"), m.Cores, m.CPUModel, cmp.Or(m.Kernel, "?"), data, m.GoVersion, java,
-		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadAvgBefore, "?"), cmp.Or(m.LoadAvgAfter, "?"))
+		m.Version, cmp.Or(m.Revision, "?"), versions.String(), cmp.Or(m.LoadAvgBefore, "?"), cmp.Or(m.LoadAvgAfter, "?"))
 }
 
 // RecordVersion records a target's version from a line such as the first of its reply to the four-letter word srvr.

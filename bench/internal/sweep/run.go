@@ -12,7 +12,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/bench/internal/load"
-	"troupe/bench/internal/report"
 )
 
 // Run measures all ensemble sizes. When it returns, all servers that it started have exited, and their files are
@@ -41,7 +40,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Brief && !o.isExternal() {
 		o.LoadOptions.Progress = io.Discard
 	}
-	r := &Report{Header: report.Header{StartTime: time.Now(), Command: o.LoadOptions.Command}, Interleaved: o.InterleaveSizes, brief: o.Brief}
+	r := &Report{StartTime: time.Now(), Command: o.LoadOptions.Command, Interleaved: o.InterleaveSizes, brief: o.Brief}
 	for _, e := range p.plan {
 		l := o.loadOptions(e)
 		l.Dir = filepath.Join(o.LoadOptions.Dir, fmt.Sprintf("servers-%d", e.Voters+e.Observers))

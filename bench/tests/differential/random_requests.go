@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 
 	"troupe/wire"
 )
@@ -197,14 +198,14 @@ func (g *RequestGenerator) system() RequestToken {
 }
 
 func (g *RequestGenerator) treePath() string {
-	path := ""
+	var path strings.Builder
 	for range 1 + g.rng.IntN(3) {
-		path += "/" + pick(g, childNames)
+		path.WriteString("/" + pick(g, childNames))
 	}
 	if g.chance(0.1) {
-		path += fmt.Sprintf("/s%010d", g.rng.IntN(12))
+		fmt.Fprintf(&path, "/s%010d", g.rng.IntN(12))
 	}
-	return path
+	return path.String()
 }
 
 func (g *RequestGenerator) data() RequestToken {
@@ -303,11 +304,12 @@ func (g *RequestGenerator) check() (string, []RequestToken) {
 }
 
 func multiOpToken(op string, args []RequestToken) RequestToken {
-	s := "{" + op
+	var s strings.Builder
+	s.WriteString("{" + op)
 	for _, arg := range args {
-		s += " " + string(arg)
+		s.WriteString(" " + string(arg))
 	}
-	return RequestToken(s + "}")
+	return RequestToken(s.String() + "}")
 }
 
 func (g *RequestGenerator) multiRead() (string, []RequestToken) {
@@ -353,11 +355,12 @@ func (g *RequestGenerator) setWatches() (string, []RequestToken) {
 	}
 	args := []RequestToken{RequestToken("zxid-" + strconv.Itoa(g.rng.IntN(40)))}
 	for range lists {
-		list := "["
+		var list strings.Builder
+		list.WriteString("[")
 		for range g.rng.IntN(3) {
-			list += g.treePath() + " "
+			list.WriteString(g.treePath() + " ")
 		}
-		args = append(args, RequestToken(list+"]"))
+		args = append(args, RequestToken(list.String()+"]"))
 	}
 	return op, args
 }

@@ -84,8 +84,8 @@ func TestAdminPort_ShowsZnodesAndPathsOnlyToSuperUsers(t *testing.T) {
 	if len(commands) < 50 {
 		t.Fatalf("found the commands %q, want at least 50", commands)
 	}
-	words := strings.Fields("cons dump envi hlth mntr stat wchc wchp wchs")
-	for _, word := range words {
+	words := strings.FieldsSeq("cons dump envi hlth mntr stat wchc wchp wchs")
+	for word := range words {
 		routes = append(routes, "/api/v1/commands/"+word)
 		answer, err := s.FourLetterWord(t.Context(), word)
 		if err != nil || strings.Contains(answer, secret) {

@@ -94,7 +94,7 @@ type Client struct {
 
 // Start starts a client. It does not wait for a session.
 func Start(kind Kind, o Options) (*Client, error) {
-	c := &Client{program: program{Kind: kind, logPath: filepath.Join(o.Dir, string(kind)+".log")}}
+	c := &Client{Kind: kind, logPath: filepath.Join(o.Dir, string(kind)+".log")}
 	cmd := command(kind, o, "kazoo_client.py", "JavaClient", "/chaos-"+string(kind))
 	if err := c.start(cmd, c.checkLine); err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ type LockState struct {
 
 // StartLock starts a Lock on a znode. The holder connects only to holderServer, and the waiter to o.Servers.
 func StartLock(kind Kind, o Options, znode, holderServer string, sessionTimeout time.Duration) (*Lock, error) {
-	l := &Lock{program: program{Kind: kind, logPath: filepath.Join(o.Dir, string(kind)+"-lock.log")}}
+	l := &Lock{Kind: kind, logPath: filepath.Join(o.Dir, string(kind)+"-lock.log")}
 	cmd := command(kind, o, "kazoo_lock.py", "CuratorLock", znode)
 	cmd.Args = append(cmd.Args, holderServer, fmt.Sprint(sessionTimeout.Milliseconds()))
 	if err := l.start(cmd, l.checkLine); err != nil {

@@ -119,8 +119,8 @@ func startSecured(t *testing.T, p protection) *securedServer {
 	require.NoError(t, err)
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	s.server = start(t, 1, func(c *config.Config) {
-		c.Secure = config.Secure{Address: "127.0.0.1", Port: ports[0], Only: p.requiresCertificate, Settings: tlsserver.Settings{
-			KeyStore: key, TrustStore: trust, ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: time.Minute, Handshakes: 1000}}
+		c.Secure = config.Secure{Address: "127.0.0.1", Port: ports[0], Only: p.requiresCertificate,
+			KeyStore: key, TrustStore: trust, ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: time.Minute, Handshakes: 1000}
 		withSuper(c)
 		c.Secure.Login.Users = map[string]sasl.Password{"app": "pw", "billing": "pw", "root": "pw"}
 		c.Secure.Login.SuperUsers = []string{"root"}

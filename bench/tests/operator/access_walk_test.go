@@ -157,10 +157,10 @@ func (w *accessWalk) walk() {
 		}
 		w.try("GET /api/v1/commands/"+word, r)
 	}
-	for _, path := range strings.Fields("/livez /readyz /ready /health /metrics") {
+	for path := range strings.FieldsSeq("/livez /readyz /ready /health /metrics") {
 		w.try("GET "+path, route{effect: showsStatus, label: "admin server: `" + path + "`"})
 	}
-	for _, path := range strings.Fields("/debug/pprof/threadcreate /debug/log /debug/config") {
+	for path := range strings.FieldsSeq("/debug/pprof/threadcreate /debug/log /debug/config") {
 		name, _, _ := strings.Cut(strings.TrimPrefix(path, "/debug/"), "/")
 		w.try("GET "+path, route{effect: bypassesACLs, label: "admin server: `/debug/" + name + "`"})
 	}

@@ -34,7 +34,7 @@ func TestConsole_FiguresAreCurrentOrDated(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	e, err := mesh.New(mesh.Spec{Partitionable: true,
-		EnsembleSpec:    servers.EnsembleSpec{Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3, Config: []string{"tickTime=1000"}},
+		Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3, Config: []string{"tickTime=1000"},
 		PerServerConfig: func(i int) []string { return []string{fmt.Sprint("admin.serverPort=", ports[i])} },
 		AdjustSpec:      func(_ int, spec *servers.ServerSpec) { spec.FaultSocket = true }})
 	require.NoError(t, err)

@@ -24,7 +24,7 @@ func TestConsole_FirstOpenedAfterADeathShowsThatMembersTraffic(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	e, err := mesh.New(mesh.Spec{
-		EnsembleSpec:    servers.EnsembleSpec{Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3},
+		Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3,
 		PerServerConfig: func(i int) []string { return []string{fmt.Sprint("admin.serverPort=", ports[i])} }})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, e.Kill()) })

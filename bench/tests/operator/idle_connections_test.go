@@ -22,7 +22,7 @@ func TestIdle_MembersOpenFewConnections(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	e, err := mesh.New(mesh.Spec{
-		EnsembleSpec:  servers.EnsembleSpec{Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: members},
+		Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: members,
 		Partitionable: true,
 		PerServerConfig: func(i int) []string { // a busy machine must not cause an election
 			return []string{fmt.Sprint("admin.serverPort=", ports[i]), "tickTime=2000", "syncLimit=15", "peerTimeout=30000"}

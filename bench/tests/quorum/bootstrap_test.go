@@ -212,7 +212,7 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 			for _, i := range c.wiped {
 				old.stop(i)
 			}
-			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, PerServerConfig: func(int) []string { return lines(c.size) }})
+			e := plan(t, mesh.Spec{Servers: c.size, PerServerConfig: func(int) []string { return lines(c.size) }})
 			e.startWithoutWaiting(c.grow...)
 			if len(c.wiped) > 0 { // the wiped member lists the new servers, so they all join the old ensemble
 				old.put(0, "/later")

@@ -46,7 +46,7 @@ func manage(t *testing.T, n int) *managed {
 	for i := range n {
 		m.at = append(m.at, fmt.Sprintf("127.0.0.%d", i+2))
 	}
-	m.ensemble = plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: n}, PerServerConfig: m.config})
+	m.ensemble = plan(t, mesh.Spec{Servers: n, PerServerConfig: m.config})
 	m.setAddresses(m.at...)
 	return m
 }

@@ -9,7 +9,6 @@ import (
 
 	"troupe/bench/clients"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -76,7 +75,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
+	e := start(t, mesh.Spec{Servers: 5})
 	e.put(0, "/first")
 	e.wantEqualTrees() // wait for replication: a server that stops with an empty log would count as having lost its data
 	e.kill(3, 4)
@@ -96,7 +95,7 @@ func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 func TestWipe_TwoWipedOfFiveServersRejoinWhileOthersServe(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
+	e := start(t, mesh.Spec{Servers: 5})
 	l := e.load(5, 10)
 	l.awaitWrites(100)
 	victims := []int{e.leader(), e.others(e.leader())[0]}
@@ -158,7 +157,7 @@ func TestLaggingFollower_GetsSnapshot(t *testing.T) {
 	if minutes(t) == 0 {
 		t.Skip("writes gigabytes, and needs an idle machine: set TROUPE_QUORUM_MINUTES")
 	}
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"snapCount=500"}}})
+	e := start(t, mesh.Spec{Config: []string{"snapCount=500"}})
 	victim := e.others(e.leader())[0]
 	e.kill(victim)
 	l := e.load(4, 100<<10)

@@ -117,7 +117,7 @@ func planSelfManaged(t *testing.T, n, size int) *selfManaged {
 	for i := range n {
 		g.at, g.size = append(g.at, fmt.Sprintf("127.0.0.%d", i+2)), append(g.size, size)
 	}
-	g.ensemble = plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: n}, PerServerConfig: func(i int) []string {
+	g.ensemble = plan(t, mesh.Spec{Servers: n, PerServerConfig: func(i int) []string {
 		lines := []string{"initLimit=", tick, "quorumSecret=a secret of these servers", "ensemble.servers=" + all + ":" + port, "ensemble.dns=" + g.address,
 			"ensemble.address=" + net.JoinHostPort(g.at[i], port), fmt.Sprintf("ensemble.size=%d", g.size[i])}
 		for j := range n {

@@ -11,7 +11,6 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire/client"
 )
@@ -20,7 +19,7 @@ func TestBootstrap_EmptyMajorityThatMeetsAClientWaitsForTheThirdServer(t *testin
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	trusts := false
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{tick, mediumInitLimit}},
+	e := start(t, mesh.Spec{Config: []string{tick, mediumInitLimit},
 		PerServerConfig: func(int) []string { return []string{"trustEmptyServers=" + strconv.FormatBool(trusts)} }})
 	e.put(0, mark)
 	running := client.Options{Servers: []string{e.Addr(0)}, LastZxidSeen: 1<<32 + 100, ConnectTimeout: time.Second}

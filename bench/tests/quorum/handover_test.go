@@ -15,7 +15,6 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -26,7 +25,7 @@ import (
 func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes"}}})
+	e := start(t, mesh.Spec{Config: []string{"reconfigEnabled=true", "skipACL=yes"}})
 	e.handOver("transfer-leadership", func(leader int) []int {
 		out, err := e.troupe("ensemble", "transfer-leadership", filepath.Join(e.Dir(leader), "zoo.cfg"), "--wait", waitTimeout.String())
 		if err != nil && !strings.Contains(out, "was elected instead") { // on a stalled machine, the others become eligible again
@@ -41,7 +40,7 @@ func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
 func TestHandover_FromThePreviousReleaseKeepsUpgradedWriters(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Binary: servertest.ReleasedBinary(t, servertest.PreviousRelease)}})
+	e := start(t, mesh.Spec{Binary: servertest.ReleasedBinary(t, servertest.PreviousRelease)})
 	leader := e.leader()
 	for _, i := range e.others(leader) {
 		e.Servers[i].SetBinary(binary(t))

@@ -10,7 +10,6 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 )
 
@@ -84,7 +83,7 @@ func TestRecover_AgainAsAdvisedKeepsAReportOfLostWrites(t *testing.T) {
 func TestBootstrap_EmptyVotersWaitForAServerThatWaitsToImport(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
+	e := plan(t, mesh.Spec{Servers: 5})
 	require.NoError(t, errors.Join(os.MkdirAll(filepath.Join(e.data(0), "version-2"), 0o700),
 		os.WriteFile(filepath.Join(e.data(0), "version-2", "snapshot.1"), nil, 0o600),
 		os.WriteFile(filepath.Join(e.data(0), "version-2.is-old.txt"), nil, 0o600)))

@@ -13,7 +13,6 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/cluster/health"
 	"troupe/wire"
@@ -24,7 +23,7 @@ func startInterruptible(t *testing.T, config ...string) *ensemble {
 	t.Helper()
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	return start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true, EnsembleSpec: servers.EnsembleSpec{Config: config}}))
+	return start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true, Config: config}))
 }
 
 func (e *ensemble) awaitNoLeaderAt(server int) {

@@ -258,7 +258,7 @@ func TestImport_LongerImportDegradesTheHealthUntilAcknowledgedOrDeleted(t *testi
 func TestImport_WaitsForTheNewestFiles(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{tick, waiting}}})
+	e := plan(t, mesh.Spec{Config: []string{tick, waiting}})
 	early, late := wire.MakeZxid(1, 5), wire.MakeZxid(1, 6)
 	e.giveZooKeeperFiles(0, early, late)
 	e.giveZooKeeperFiles(1, early)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 )
 
@@ -22,7 +21,7 @@ func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 		}
 		t.Run(fmt.Sprint(size, " servers"), func(t *testing.T) {
 			t.Parallel()
-			e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: size}})
+			e := start(t, mesh.Spec{Servers: size})
 			l := e.load(2*size, 10)
 			const rounds = 2 // one round kills the leader, the other only followers
 			for begun, round := time.Now(), 0; round < rounds || time.Since(begun) < minutes(t); round++ {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
 )
@@ -30,7 +29,7 @@ func (e *ensemble) killLeadersUnderLoad() {
 func TestServerIDs_AnyValuesWork(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 2}, ServerIDs: []int64{0, 256, 1001, -256, 3232235776}})
+	e := start(t, mesh.Spec{Observers: 2, ServerIDs: []int64{0, 256, 1001, -256, 3232235776}})
 	e.killLeadersUnderLoad()
 	sessions := map[wire.SessionID]bool{0: true}
 	for range 5 {
@@ -49,7 +48,7 @@ func TestServerIDs_AnyValuesWork(t *testing.T) {
 func TestSidecar_PeersConnectThroughProxy(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}, Partitionable: true, ProxySourceAddr: "127.0.0.6"})
+	e := start(t, mesh.Spec{Observers: 1, Partitionable: true, ProxySourceAddr: "127.0.0.6"})
 	e.killLeadersUnderLoad()
 	for i := range e.Servers {
 		e.awaitLog(i, `link up.*127\.0\.0\.6:|127\.0\.0\.6:.*link up`)

@@ -14,7 +14,6 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 )
 
@@ -231,7 +230,7 @@ func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
 func TestObserver_ServesButDoesNotVote(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}})
+	e := start(t, mesh.Spec{Observers: 1})
 	const observer = 3
 	if mode := e.mode(observer); mode != "observer" {
 		t.Errorf("mode = %s, want observer", mode)

@@ -10,7 +10,6 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -21,8 +20,8 @@ import (
 func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{EnsembleSpec: servers.EnsembleSpec{
-		Config: []string{"multiAddress.enabled=true", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}},
+	e := start(t, withDefaultPeerTimeout(mesh.Spec{
+		Config:        []string{"multiAddress.enabled=true", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"},
 		Partitionable: true, SecondAddressHost: "127.0.0.2"}))
 	l := e.load(2, 10)
 	l.awaitWrites(20)

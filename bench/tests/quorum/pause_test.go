@@ -13,7 +13,6 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -88,7 +87,7 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	// the quorum depends on the other follower, so the peer timeout is long
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}})
+	e := start(t, mesh.Spec{Config: []string{"peerTimeout=4000"}})
 	const bytes, most = 10 << 10, 100 << 20
 	var pause, warm time.Duration
 	if minutes(t) > 0 {
@@ -122,8 +121,8 @@ func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	spec := mesh.Spec{Partitionable: true}
-	spec.Config = []string{"syncLimit=3"}
+	spec := mesh.Spec{Partitionable: true,
+		Config: []string{"syncLimit=3"}}
 	e := start(t, withDefaultPeerTimeout(spec))
 	l := e.load(6, 10)
 	cuts := []func(leader int){

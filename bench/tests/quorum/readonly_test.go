@@ -20,8 +20,8 @@ import (
 func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	spec := mesh.Spec{Partitionable: true}
-	spec.Config = []string{"readonlymode.enabled=true", "syncLimit=2"}
+	spec := mesh.Spec{Partitionable: true,
+		Config: []string{"readonlymode.enabled=true", "syncLimit=2"}}
 	e := start(t, withDefaultPeerTimeout(spec))
 	cut := e.others(e.leader())[0]
 	lasting := e.session(cut, waitTimeout)

@@ -14,7 +14,6 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/bench/checks"
 	"troupe/bench/internal/mesh"
-	"troupe/bench/servers"
 	"troupe/bench/tests/servertest"
 	"troupe/cluster/health"
 	"troupe/wire"
@@ -113,7 +112,7 @@ func TestRecover_LateObserverJoinsWithoutAnElection(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const observer = 3
-	r := &resizable{ensemble: start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}})}
+	r := &resizable{ensemble: start(t, mesh.Spec{Observers: 1})}
 	r.writable(observer)
 	r.stop(observer, 0, 1, 2)
 	for i := range observer {

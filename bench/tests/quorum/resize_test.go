@@ -32,9 +32,9 @@ type resizable struct {
 func startResizable(t *testing.T, machines int, listed []int, config ...string) *resizable {
 	t.Helper()
 	r := &resizable{listed: listed, lines: make(map[int]string)}
-	spec := mesh.Spec{AdjustSpec: r.omitUnlisted}
-	spec.Servers = machines
-	spec.Config = config
+	spec := mesh.Spec{AdjustSpec: r.omitUnlisted,
+		Servers: machines,
+		Config:  config}
 	r.ensemble = plan(t, spec)
 	r.up(listed...)
 	return r

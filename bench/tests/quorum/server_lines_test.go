@@ -70,8 +70,8 @@ func TestServerLines_OutageNamesTheFormerIDs(t *testing.T) {
 	renumber := strings.NewReplacer()
 	spec := mesh.Spec{AdjustSpec: func(_ int, s *servers.ServerSpec) {
 		s.Config = strings.Split(renumber.Replace(strings.Join(s.Config, "\n")), "\n")
-	}}
-	spec.Servers = 3
+	},
+		Servers: 3}
 	e := plan(t, spec)
 	e.up(0, 1, 2)
 	e.awaitVoters(0, 0, 1, 2)

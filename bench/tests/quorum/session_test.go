@@ -97,8 +97,8 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	spec := mesh.Spec{Partitionable: true}
-	spec.Config = []string{"syncLimit=2"}
+	spec := mesh.Spec{Partitionable: true,
+		Config: []string{"syncLimit=2"}}
 	e := start(t, withDefaultPeerTimeout(spec))
 	leader := e.leader()
 	cut := []int{leader}

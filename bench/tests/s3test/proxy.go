@@ -3,6 +3,7 @@ package s3test
 import (
 	"io"
 	"log"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -67,9 +68,7 @@ func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
 		answer := httptest.NewRecorder()
 		forward.ServeHTTP(answer, r)
 		if fault == 1 && r.Method == http.MethodGet {
-			for name, values := range answer.Header() {
-				w.Header()[name] = values
-			}
+			maps.Copy(w.Header(), answer.Header())
 			w.WriteHeader(answer.Code)
 			_, _ = w.Write(answer.Body.Next(answer.Body.Len() / 2)) // ignore the error: the proxy is about to abort this response
 			_ = http.NewResponseController(w).Flush()

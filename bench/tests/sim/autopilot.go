@@ -71,7 +71,7 @@ func (n *node) autopilotView() autopilot.LeaderView {
 // validateAutopilotReconfig validates a reconfig request of the autopilot, as the tree does in a real server.
 func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated {
 	active := n.activeView()
-	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: active.String()}, Guarded: true}
+	v := zab.ReconfigValidated{OldMembership: active.String(), Guarded: true}
 	if !config.MatchesConfigVersion(q.ConfigID, active.Version) {
 		v.Err = wire.BadVersion
 		return v

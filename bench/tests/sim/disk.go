@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -385,8 +386,8 @@ func (d *disk) checkpoint(t *znode.Tree, index int, last deliveredRecord) {
 
 // epochEnds returns the last record of each epoch in the log, newest first.
 func (d *disk) epochEnds() (ends []wire.Zxid) {
-	for i := len(d.log.entries) - 1; i >= 0; i-- {
-		if z := d.log.entries[i].zxid; len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch() {
+	for _, v := range slices.Backward(d.log.entries) {
+		if z := v.zxid; len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch() {
 			ends = append(ends, z)
 		}
 	}

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"troupe/wire"
@@ -356,13 +357,14 @@ func (w *world) checkEnd() {
 
 // describe returns the states of all servers, for the message of a failure.
 func (w *world) describe() string {
-	s := w.notConverged()
+	var s strings.Builder
+	s.WriteString(w.notConverged())
 	for _, n := range w.nodes {
 		if n.tree == nil {
 			continue // this server was never started
 		}
-		s += fmt.Sprintf("; %v: alive %v, leads %v, follows %v, leader %d, serving %v, applied %v, elector %+v", n, n.alive, n.leader != nil,
+		fmt.Fprintf(&s, "; %v: alive %v, leads %v, follows %v, leader %d, serving %v, applied %v, elector %+v", n, n.alive, n.leader != nil,
 			n.follower != nil, n.leaderID, n.serving, n.tree.AppliedZxid(), n.elector.State())
 	}
-	return s
+	return s.String()
 }

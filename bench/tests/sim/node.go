@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"troupe/actors/clientconn/session/connection"
@@ -151,7 +152,7 @@ type machineConfig struct {
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
-	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), selfManaged: w.o.Scenario == SelfManagedScaling}, id: id,
+	n := &node{w: w, slot: int(id), host: int(id), selfManaged: w.o.Scenario == SelfManagedScaling, id: id,
 		leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current,
 		clockRate: 1 + (w.rnd.Float64()-0.5)/20, wallClockOffset: w.rnd.Int64N(5000)}
 	n.disk = newDisk(w, n)
@@ -400,11 +401,12 @@ func formatMessage(m peermsg.PeerMessage) string {
 		}
 		return fmt.Sprintf("Propose{%d to %v, committed %v}", len(m.Entries), last, m.Committed)
 	case *peermsg.SubmitRequest:
-		s := "SubmitRequest{"
+		var s strings.Builder
+		s.WriteString("SubmitRequest{")
 		for _, r := range m.Requests {
-			s += fmt.Sprintf("%v of %v, %d; ", r.Op, r.Session, r.Cxid)
+			fmt.Fprintf(&s, "%v of %v, %d; ", r.Op, r.Session, r.Cxid)
 		}
-		return s + "}"
+		return s.String() + "}"
 	}
 	return fmt.Sprintf("%T%+v", m, m)
 }

@@ -78,7 +78,7 @@ func (w *world) drawPlan() OperatorPlan {
 // clients; the only writes come from world.write.
 func (w *world) configureOperating(voters, observers *int) {
 	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), unwritten: make(map[*node][]disk), damaged: make(map[*node]bool),
-		ackedWrites: ackedWrites{acked: make(map[string]time.Duration)}}
+		acked: make(map[string]time.Duration)}
 	if w.o.OperatorPlan != nil {
 		w.plan = *w.o.OperatorPlan
 	} else {

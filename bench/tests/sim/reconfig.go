@@ -100,8 +100,8 @@ func (n *node) validateReconfig(request schema.Record) {
 			n.stepRole(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.stepRole(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: formatMembership(n.servers(), n.listedAt),
-			NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
+		n.stepRole(zab.ReconfigValidated{OldMembership: formatMembership(n.servers(), n.listedAt),
+			NewMembership: req.(*wire.Reconfig).NewMembers, Denied: n.w.oneIn(20)})
 	})
 }
 

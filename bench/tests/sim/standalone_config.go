@@ -59,7 +59,7 @@ func (n *node) refusesStandalone() bool {
 // setAsideUnused empties the disk of a new member if no client wrote to it while it was standalone.
 func (n *node) setAsideUnused() {
 	d := n.disk
-	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, QuorumRules: d.quorumRules},
+	stored := lifecycle.StoredLog{ClusterID: d.ensemble, QuorumRules: d.quorumRules,
 		AcceptedEpoch: d.accepted, TrimmedZxid: d.log.trimmedZxid, LogIntact: d.logIntact, Imported: d.imported}
 	if len(d.log.entries) == 0 || !stored.IsCompleteStandaloneLog() {
 		return

@@ -23,7 +23,7 @@ func (n *node) loadView() {
 		n.view = membership.View{Quorum: singleServerConfig(n.id)}
 		return
 	}
-	start := membership.Start{Facts: membership.Facts{Self: n.id, SelfManaged: n.selfManaged, File: n.fileLines()},
+	start := membership.Start{Self: n.id, SelfManaged: n.selfManaged, File: n.fileLines(),
 		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers}
 	var err error
 	if n.view, err = start.View(); err != nil {

@@ -106,7 +106,7 @@ func (p *printer) row(s string) {
 func (p *printer) wrap(text, first, others string) {
 	line, used := first, utf8.RuneCountInString(first)
 	begun := false
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		n := utf8.RuneCountInString(word)
 		if begun && used+1+n > p.width {
 			p.out.WriteString(line + "\n")

@@ -215,9 +215,9 @@ func AwaitSize(t *testing.T, what string, size func() int64, limit int64) {
 
 // EpochEnds returns the last zxid of each epoch among the entries, newest first, as wal.Log.EpochEnds must.
 func EpochEnds(es []schema.Entry) (ends []wire.Zxid) {
-	for i := len(es) - 1; i >= 0; i-- {
-		if i == len(es)-1 || es[i].Zxid.Epoch() != es[i+1].Zxid.Epoch() {
-			ends = append(ends, es[i].Zxid)
+	for i, e := range slices.Backward(es) {
+		if i == len(es)-1 || e.Zxid.Epoch() != es[i+1].Zxid.Epoch() {
+			ends = append(ends, e.Zxid)
 		}
 	}
 	return ends

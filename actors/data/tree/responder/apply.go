@@ -72,7 +72,7 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		if cn.clickHouse() {
 			out = c.view.outcomeForClickHouse(r, out)
 		}
-		c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: r.Cxid, Zxid: r.Zxid, Err: out.Err}, Body: out.Body})
+		c.table.reply(cn, wire.Reply{Xid: r.Cxid, Zxid: r.Zxid, Err: out.Err, Body: out.Body})
 		c.onWriteAnswered(cn)
 	}
 	switch {
@@ -140,7 +140,7 @@ func (c *Responder) answerAwaiting() {
 
 func (c *Responder) answerSync(cn *conn, xid wire.Xid, out znode.Outcome) {
 	cn.syncs++
-	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid, Zxid: c.tree.AppliedZxid(), Err: out.Err}, Body: out.Body})
+	c.table.reply(cn, wire.Reply{Xid: xid, Zxid: c.tree.AppliedZxid(), Err: out.Err, Body: out.Body})
 	c.onWriteAnswered(cn)
 }
 

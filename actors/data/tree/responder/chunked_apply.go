@@ -44,7 +44,7 @@ func (c *Responder) BeginRead(l LongRead, chunkSize int) {
 		c.finishChunked()
 		cn.longReadInProgress = false
 		if cn.state != connEnded {
-			c.replyToRead(cn, l.Request, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: l.Xid, Zxid: c.tree.AppliedZxid(), Err: code}, Body: body}, l.auth)
+			c.replyToRead(cn, l.Request, wire.Reply{Xid: l.Xid, Zxid: c.tree.AppliedZxid(), Err: code, Body: body}, l.auth)
 			c.serveWaiting(cn)
 		}
 		return out

@@ -198,12 +198,12 @@ func TestTraceNotes_ExplainRefusalsOnlyDuringATrace(t *testing.T) {
 	}
 	notes, auth := refusals(true), []wire.ID{local[0], eve}
 	for i, want := range []*Failure{
-		{From: 0, To: 1, Auth: auth, Cause: znode.Cause{ACLPath: "/p/a"}},
+		{From: 0, To: 1, Auth: auth, ACLPath: "/p/a"},
 		{From: 1, To: 2, Auth: auth},
 		nil,
 		{From: 3, To: 4, Auth: auth},
 		{From: 4, To: 5, Auth: local},
-		{From: 5, To: 6, Auth: auth, Cause: znode.Cause{ACLPath: "/p/a", Missing: wire.PermRead}},
+		{From: 5, To: 6, Auth: auth, ACLPath: "/p/a", Missing: wire.PermRead},
 		nil,
 	} {
 		if got := notes.FailureOf(i); !reflect.DeepEqual(got, want) {

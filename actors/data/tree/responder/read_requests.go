@@ -27,7 +27,7 @@ type reader struct {
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.
 func (rd *reader) read(cn *conn, it QueuedRequest, auth []wire.ID) wire.Reply {
 	body, code := rd.answer(cn, it.Request, auth, nil)
-	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: rd.tree.AppliedZxid(), Err: code}, Body: body}
+	return wire.Reply{Xid: it.Xid, Zxid: rd.tree.AppliedZxid(), Err: code, Body: body}
 }
 
 func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
@@ -165,7 +165,7 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 	if !rd.multiReadLimits.allowsOps(len(q.Ops)) {
 		return nil, wire.BadArguments
 	}
-	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}}
+	r := &wire.MultiReadReply{Results: make([]wire.Result, 0, len(q.Ops))}
 	bytes, payload := 0, int64(0)
 	for _, op := range q.Ops {
 		var body wire.Body
@@ -209,7 +209,7 @@ func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID
 	// These limits apply to the sum of a multiRead's results: maxBytes to their encoded size, and maxWeight to their
 	// memory. A single result may have any size.
 	const maxBytes, maxWeight = 32 * maxMultiRead, 4 * maxMultiRead
-	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}, ForKeeper: true}
+	r := &wire.MultiReadReply{Results: make([]wire.Result, 0, len(q.Ops)), ForKeeper: true}
 	bytes, weight := 0, 0
 	for _, op := range q.Ops {
 		if op.Op().IsWrite() {

@@ -65,7 +65,7 @@ func (nt *notifier) buildEvent(t wire.EventType, path string, z wire.Zxid) wire.
 	if nt.lastEvent == nil || nt.lastEvent.Type != t || nt.lastEvent.Path != path {
 		nt.lastEvent = &wire.WatchEvent{Type: t, State: wire.StateSyncConnected, Path: path}
 	}
-	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z}, Body: nt.lastEvent}
+	return wire.Reply{Xid: wire.XidWatchEvent, Zxid: z, Body: nt.lastEvent}
 }
 
 // setWatches restores the watches of a client that has reconnected. If a znode has changed since the client's last seen

@@ -89,7 +89,7 @@ func benchmarkReads(b *testing.B, batch int) {
 		if s == 0 {
 			b.ResetTimer()
 		}
-		system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: watch.ConnID(s + 1)}})
+		system.Root.Send(pid, &Connect{Actor: client, Conn: watch.ConnID(s + 1)})
 		system.Root.Send(pid, &responder.Attach{Conn: watch.ConnID(s + 1), Session: wire.SessionID(s + 1), Generation: 1, Auth: local})
 	}
 	all.Wait()

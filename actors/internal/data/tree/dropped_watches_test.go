@@ -21,7 +21,7 @@ func TestTree_ReclaimsTheWatchesOfAClosedConnection(t *testing.T) {
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(Options{Tree: znode.New(), Log: zerolog.Nop()}) }))
 	const each = 10_000
 	for conn := watch.ConnID(1); conn <= 2; conn++ {
-		system.Root.Send(pid, &Connect{Actor: actor.NewPID(system.Address(), "a session"), Connect: responder.Connect{Conn: conn}})
+		system.Root.Send(pid, &Connect{Actor: actor.NewPID(system.Address(), "a session"), Conn: conn})
 		system.Root.Send(pid, &responder.Attach{Conn: conn, Session: wire.SessionID(conn), Generation: 1, TimeoutMillis: 10_000, Password: []byte("local")})
 		q := &wire.SetWatches{Kind: wire.OpSetWatches}
 		for i := range each {

@@ -49,7 +49,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 			got <- m
 		}
 	}))
-	system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: 1}})
+	system.Root.Send(pid, &Connect{Actor: client, Conn: 1})
 	system.Root.Send(pid, &responder.Attach{Conn: 1, Session: 1, Generation: 1})
 	if _, ok := wait.Receive(t, got).(*responder.Attached); !ok {
 		t.Fatal("the client is not attached")
@@ -106,7 +106,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 			}
 		}
 	}))
-	system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: 1}})
+	system.Root.Send(pid, &Connect{Actor: client, Conn: 1})
 	system.Root.Send(pid, &responder.Attach{Conn: 1, Session: 1, Generation: 1, Password: []byte("local")})
 	for i := range lists {
 		for j, q := range []wire.Request{&wire.ListRecursive{Path: "/", Limit: math.MaxInt32}, &wire.Exists{Path: "/"}} {
@@ -137,7 +137,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 		}
 	}))
 	for conn, session := range map[watch.ConnID]wire.SessionID{1: 1, 2: 2} {
-		system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: conn}})
+		system.Root.Send(pid, &Connect{Actor: client, Conn: conn})
 		system.Root.Send(pid, &responder.Attach{Conn: conn, Session: session, Generation: 1, Password: []byte("local")})
 	}
 	m := &wire.Multi{}
@@ -171,7 +171,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 			got <- m
 		}
 	}))
-	system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: 1}})
+	system.Root.Send(pid, &Connect{Actor: client, Conn: 1})
 	system.Root.Send(pid, &responder.Attach{Conn: 1, Session: 1, Generation: 1, Password: []byte("local")})
 	large := func(zxid wire.Zxid) schema.Record {
 		m := &wire.Multi{}

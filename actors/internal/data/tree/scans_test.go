@@ -70,7 +70,7 @@ func entryPath(i int) string { return fmt.Sprint("/n", i) }
 func newSteppedTree(create wire.Create) *steppedTree {
 	s := &steppedTree{self: actor.NewPID("test", "tree"), tree: New(Options{Tree: znode.New(), Log: zerolog.Nop()})}
 	s.commit(1, &wire.CreateSession{Timeout: 4000})
-	s.deliver(&Connect{Actor: actor.NewPID("test", "session"), Connect: responder.Connect{Conn: 1}})
+	s.deliver(&Connect{Actor: actor.NewPID("test", "session"), Conn: 1})
 	s.deliver(&responder.Attach{Conn: 1, Session: 1, Generation: 1})
 	for i := range manyEntries {
 		q := create

@@ -7,7 +7,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/internal/actortest"
-	"troupe/cluster/election"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -37,7 +36,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	})
 
 	s.SendToActor(&PeerConnected{Peer: 2})
-	s.SendToActor(&StartElection{StartElection: election.StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)}})
+	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)})
 	votes(t, others[2], 1)
 
 	// Server 2 has a longer history, and votes for itself. Server 3 cannot be reached, so nobody waits for its vote.
@@ -66,7 +65,7 @@ func TestElector_SilentVoterDelaysElectionOnlyBriefly(t *testing.T) {
 	})
 	s.SendToActor(&PeerConnected{Peer: 2})
 	s.SendToActor(&PeerConnected{Peer: 3})
-	s.SendToActor(&StartElection{StartElection: election.StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)}})
+	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)})
 	s.SendToActor(&Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1, LogPosition: has(5), Electable: true}})
 	if e := result[*Elected](s.Parent); e.Leader != 1 {
 		t.Errorf("elected server %d, want 1", e.Leader)

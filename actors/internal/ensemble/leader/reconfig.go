@@ -26,7 +26,7 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	from, badFrom := l.currentMembership(m)
 	// The leader itself has requested this reconfig, not a client.
 	own := l.lastProposal != nil && l.reconfig.Request == l.lastProposal
-	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: cmp.Or(m.Membership, from.String())},
+	v := zab.ReconfigValidated{OldMembership: cmp.Or(m.Membership, from.String()),
 		Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)

@@ -56,7 +56,7 @@ func (p *Peer) notePeerData(c actor.Context, id wire.ServerID, ensemble string) 
 // awaitPeer makes the elector delay the bootstrap for an unreachable server that has, or may have, data.
 func (p *Peer) awaitPeer(c actor.Context, id wire.ServerID, older bool) {
 	if !p.reachable[id] {
-		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, HasOlderData: older}})
+		c.Send(p.elector, &elector.PeerProbeResult{Peer: id, Listening: true, HasData: true, HasOlderData: older})
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/event"
-	"troupe/cluster/election"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
@@ -124,7 +123,7 @@ func (p *Peer) Receive(c actor.Context) {
 	case *standaloneChecked:
 		p.onAnswered(m)
 	case *portStatus:
-		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: m.peer, Listening: m.open}})
+		c.Send(p.elector, &elector.PeerProbeResult{Peer: m.peer, Listening: m.open})
 	case *txlog.Flushed:
 		p.onFlushed(c, m)
 	case *elector.Elected:

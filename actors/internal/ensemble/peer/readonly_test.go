@@ -47,7 +47,7 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	s.Send(next[*ServingReadOnly](t, s).Role, &sessions.Admit{Conn: 1, TimeoutMillis: 4000})
 	<-working
 
-	s.SendToActor(&role.ConfigChanged{ConfigChanged: zab.ConfigChanged{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.ConfigChanged{Config: quorum.Config{Voters: []wire.ServerID{1}}})
 	leader := <-queried
 	s.SendToActor(&role.Serving{Role: leader})
 	s.SendToActor(&role.Ended{Role: leader, Reason: "for the test", CarryOver: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}})

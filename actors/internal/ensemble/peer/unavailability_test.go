@@ -74,7 +74,7 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 		t.Errorf("reason = %q, want too few voters, with the cause for servers 2 and 3", got)
 	}
 	for id := range wire.ServerID(2) {
-		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+		p.node.Received(2+id, &peermsg.Notification{LostLog: true})
 	}
 	if got := p.unavailability().reason; got != reason.QuorumDataLost.New() {
 		t.Errorf("reason = %v, want quorum_data_lost", got)
@@ -113,7 +113,7 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	}
 	p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: c}})
 	for id := range wire.ServerID(2) {
-		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+		p.node.Received(4+id, &peermsg.Notification{LostLog: true})
 	}
 	if got := p.unavailability().reason; got != reason.FormerQuorumLost.New("2, 3") {
 		t.Errorf("got reason %q, want FormerQuorumLost for servers 2 and 3", got)
@@ -131,9 +131,9 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 	p := New(Options{Self: 3, RecoveredLog: zab.RetainedState{Config: c}})
 	p.position.LastZxid = 7
 	for id := range wire.ServerID(2) {
-		p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+		p.node.Received(1+id, &peermsg.Notification{LostLog: true})
 	}
-	p.node.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: origin.OnlyObserver, Servers: []wire.ServerID{3}}})
+	p.node.OnWaiting(election.Waiting{Cause: origin.OnlyObserver, Servers: []wire.ServerID{3}})
 	if got, want := p.unavailability().reason, reason.OnlyObserverHasData.New(3); got != want {
 		t.Errorf("got reason %q, want %q", got, want)
 	}
@@ -182,7 +182,7 @@ func TestUnavailableReason_DoesNotAskToStartRenumberedVoters(t *testing.T) {
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{changedIDs: map[wire.ServerID]string{1: "renumbered"}},
 		RecoveredLog: zab.RetainedState{Config: c}})
 	for id := range wire.ServerID(2) {
-		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+		p.node.Received(2+id, &peermsg.Notification{LostLog: true})
 	}
 	if got := p.unavailability().reason; got.Code != "membership_mismatch" || got.Text != "renumbered" {
 		t.Errorf("got %#v, want only the changed ids", got)

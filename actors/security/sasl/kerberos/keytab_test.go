@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,7 +25,7 @@ func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := 0
-	for size := len(whole) - 1; size >= 0; size-- {
+	for size := range slices.Backward(whole) {
 		if err := os.Truncate(path, int64(size)); err != nil {
 			t.Fatal(err)
 		}

@@ -156,7 +156,7 @@ func (s *Server) next(in *bufio.Reader, t *requestBatch) error {
 	}
 	d := wire.NewDecoder(frame[4:])
 	xid, op := wire.Xid(d.Int32()), wire.OpCode(d.Int32())
-	reply := wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid}}
+	reply := wire.Reply{Xid: xid}
 	if op.IsWrite() {
 		t.writes = append(t.writes, frame...)
 		reply.Zxid = wire.Zxid(s.zxid.Add(1))

@@ -64,7 +64,7 @@ func (w *watches) fire(path string) {
 		return
 	}
 	var e wire.Encoder
-	e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0)},
+	e.ReplyFrame(&wire.Reply{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0),
 		Body: &wire.WatchEvent{Type: wire.EventNodeDataChanged, State: wire.StateSyncConnected, Path: path}})
 	for _, c := range conns {
 		_, _ = c.Write(e.Bytes())

@@ -69,7 +69,7 @@ func (f *fileSystem) find(at dirEntry) inode { return f.files[at.dir].names[at.n
 func (f *fileSystem) attributes(n inode) fuse.Attr {
 	file := f.files[n]
 	a := fuse.Attr{Ino: uint64(n), Size: uint64(len(file.data)), Blocks: uint64(len(file.data)+sectorSize-1) / sectorSize, Nlink: 1,
-		Mode: syscall.S_IFREG | uint32(file.mode.Perm()), Owner: fuse.Owner{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}}
+		Mode: syscall.S_IFREG | uint32(file.mode.Perm()), Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}
 	if file.mode.IsDir() {
 		a.Mode ^= syscall.S_IFREG | syscall.S_IFDIR
 	}

@@ -3,6 +3,7 @@
 package replay
 
 import (
+	"maps"
 	"math/rand/v2"
 	"reflect"
 
@@ -52,9 +53,7 @@ func (w *simulation) replaceSubtree(h *WorkerHistory, s *Model) bool {
 	for path := range w.round.TreeAfter.Tree.Subtree(h.Root) {
 		delete(w.round.TreeAfter.Tree, path)
 	}
-	for path, n := range s.nodes {
-		w.round.TreeAfter.Tree[path] = n
-	}
+	maps.Copy(w.round.TreeAfter.Tree, s.nodes)
 	h.SessionResumed = s.sessionClosed != h.Session
 	return !w.isPossible(h)
 }

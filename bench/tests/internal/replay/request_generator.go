@@ -114,11 +114,12 @@ func (g *RequestGenerator) deletePath() string {
 
 // createPath returns a random path for a create. A znode may already exist there.
 func (g *RequestGenerator) createPath() string {
-	path := g.root
+	var path strings.Builder
+	path.WriteString(g.root)
 	for range 1 + g.rng.IntN(2) {
-		path += fmt.Sprintf("/n%d", g.rng.IntN(5))
+		fmt.Fprintf(&path, "/n%d", g.rng.IntN(5))
 	}
-	return path
+	return path.String()
 }
 
 // version returns a random expected version for a request on a znode: mostly -1 or the current one, sometimes a wrong

@@ -168,11 +168,11 @@ func NormalizeFlags(args []string) []string {
 }
 
 func usages() string {
-	text := ""
+	var text strings.Builder
 	for _, name := range commandNames() {
-		text += "  " + name + " " + commands[name].usage + "\n"
+		text.WriteString("  " + name + " " + commands[name].usage + "\n")
 	}
-	return text
+	return text.String()
 }
 
 // run runs the shell: interactively if input and output are a terminal, otherwise for a single command or a script.

@@ -139,8 +139,7 @@ func runZkCli(t *testing.T, classPath, server, script string) printed {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, &out, &errs
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=C.UTF-8")
 	if err := cmd.Run(); err != nil {
-		var exit *exec.ExitError
-		if !errors.As(err, &exit) {
+		if _, ok := errors.AsType[*exec.ExitError](err); !ok {
 			t.Fatal(err)
 		}
 	}

@@ -171,7 +171,7 @@ func (s *smallServer) serve(conn net.Conn) error {
 }
 
 func smallReply(xid wire.Xid, req wire.Request) *wire.Reply {
-	r := &wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid, Zxid: 1}}
+	r := &wire.Reply{Xid: xid, Zxid: 1}
 	switch q := req.(type) {
 	case *wire.Create:
 		r.Body = &wire.PathReply{Path: q.Path}
@@ -194,7 +194,7 @@ func smallReply(xid wire.Xid, req wire.Request) *wire.Reply {
 func (s *smallServer) event(t *testing.T, path string) {
 	t.Helper()
 	var e wire.Encoder
-	e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: 7},
+	e.ReplyFrame(&wire.Reply{Xid: wire.XidWatchEvent, Zxid: 7,
 		Body: &wire.WatchEvent{Type: wire.EventNodeDataChanged, State: wire.StateSyncConnected, Path: path}})
 	if _, err := s.conn.Write(e.Bytes()); err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 	root := NewRoot()
 	for name, flags := range map[string]string{"start": "config wait", "server": "config log-level", "ensemble": "servers dir", "cli": "server"} {
 		cmd := &cobra.Command{Use: name}
-		for _, flag := range strings.Fields(flags) {
+		for flag := range strings.FieldsSeq(flags) {
 			cmd.Flags().String(flag, "", "")
 		}
 		if name == "cli" {

@@ -26,7 +26,7 @@ func TestIgnoresEditedLines_UnlessTheFilesCountOrTheServerWouldListenElsewhere(t
 		{source: membership.FromLog, next: "server.1=a:9:2\nserver.3=c:1:2"},
 		{source: membership.FromStoredRules, next: "server.1=a:1:2\nserver.3=c:1:2"},
 	} {
-		view := &membership.View{Facts: membership.Facts{Self: 1}, Membership: stored, Source: c.source}
+		view := &membership.View{Self: 1, Membership: stored, Source: c.source}
 		if got := ignoresEditedLines(view, running, file(c.next)); got != c.want {
 			t.Errorf("source %d, lines %q: ignored: %t, want %t", c.source, c.next, got, c.want)
 		}

@@ -123,7 +123,7 @@ func (p *Process) awaitResult(reports *json.Decoder, supervisor *exec.Cmd, optio
 		// These end the supervisor only while it starts. They were sent to the group, and would have ended the command.
 		switch sig := exit.Sys().(syscall.WaitStatus).Signal(); sig {
 		case syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM:
-			return Result{Result: job.Result{Signal: sig}}, nil
+			return Result{Signal: sig}, nil
 		}
 	}
 	outcome := "the command was killed"

@@ -15,7 +15,7 @@ import (
 var bob = []wire.ID{{Scheme: "ip", ID: "::1"}, {Scheme: "digest", ID: "bob:SECRET"}}
 
 func reply(code wire.ErrorCode, body wire.Body) *wire.Reply {
-	return &wire.Reply{ReplyHeader: wire.ReplyHeader{Err: code}, Body: body}
+	return &wire.Reply{Err: code, Body: body}
 }
 
 func results(op wire.OpCode, codes ...wire.ErrorCode) *wire.MultiReply {

@@ -104,7 +104,7 @@ func (t *StringTable) Add(s string) (n uint32) {
 	byteOrder.PutUint32(r[offsetID:], n)
 	byteOrder.PutUint32(r[offsetSize:], uint32(textHeader+len(s)))
 	copy(r[textHeader:], s)
-	*t.byID.At(n) = internedString{recordLocation: recordLocation{page: page, offset: offset}, hash: t.hash(s)}
+	*t.byID.At(n) = internedString{page: page, offset: offset, hash: t.hash(s)}
 	t.rehashChain(n)
 	t.count++
 	return n
@@ -124,7 +124,7 @@ func (t *StringTable) Remove(n uint32) {
 	*link = e.next
 	size := textHeader + len(t.bytes(n))
 	page := e.page
-	*e = internedString{recordLocation: recordLocation{page: freePage}, next: t.freeHead}
+	*e = internedString{page: freePage, next: t.freeHead}
 	t.freeHead = n
 	t.count--
 	t.pages.release(page, size)

@@ -40,11 +40,12 @@ func (d *Deployment) IsHostOf(machine int, host string) bool {
 }
 
 func (d *Deployment) installHostsFile() error {
-	text := "127.0.0.1 localhost\n"
+	var text strings.Builder
+	text.WriteString("127.0.0.1 localhost\n")
 	for host := 1; host <= sites*d.machineCount(); host++ {
-		text += lan.IP(host) + " " + chaos.HostName(host) + "\n"
+		text.WriteString(lan.IP(host) + " " + chaos.HostName(host) + "\n")
 	}
-	return chaos.InstallStore(d.sharedFile("hosts"), []byte(text))
+	return chaos.InstallStore(d.sharedFile("hosts"), []byte(text.String()))
 }
 
 // enter moves the calling thread to a machine.

@@ -145,7 +145,7 @@ func TestModel_UndoRevertsOneChangeAlone(t *testing.T) {
 		u := &undoRun{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, ctx: wait.WithTimeout(t, 3*cmdtest.Timeout),
 			actual: modelTree{root: {exists: true}}, without: modelTree{root: {exists: true}},
 			touched: map[string]bool{}, disputed: map[string]bool{}, versions: map[string]int32{}}
-		for _, name := range strings.Fields("a b c d a/a a/b b/a b/b c/a a/a/a a/a/b b/a/a") {
+		for name := range strings.FieldsSeq("a b c d a/a a/b b/a b/b c/a a/a/a a/a/b b/a/a") {
 			u.paths = append(u.paths, root+"/"+name)
 		}
 		cmdtest.Create(t, other, root, wire.ModePersistent)

@@ -11,7 +11,6 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/supervise"
-	"troupe/cluster/health"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/cmd/troupe/internal/cmdutil/remote"
 	"troupe/cmd/troupe/internal/cmdutil/target"
@@ -101,7 +100,7 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 	}
 	var peers []target.MemberAdmin
 	for _, id := range shown.Peers {
-		peers = append(peers, target.MemberAdmin{Member: health.Member{ID: id}, Admin: a.entry.Member(id)})
+		peers = append(peers, target.MemberAdmin{ID: id, Admin: a.entry.Member(id)})
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerFailuresTimeout)
 	defer cancel()

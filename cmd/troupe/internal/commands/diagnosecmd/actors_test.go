@@ -35,7 +35,7 @@ func actorsOf(t *testing.T, selection ...string) (r actorsResult) {
 
 func TestRenderActors_DrawsTheTreeAndAStuckActor(t *testing.T) {
 	row := func(depth int, kind string) supervise.Row {
-		return supervise.Row{Name: supervise.Name{Kind: kind}, Depth: depth, Count: 1, AgeSeconds: 7200}
+		return supervise.Row{Kind: kind, Depth: depth, Count: 1, AgeSeconds: 7200}
 	}
 	rows := []supervise.Row{row(0, "server"), row(1, "peer"), row(2, "link"), row(1, "gateway"), row(2, "session"), row(0, "quorum")}
 	rows[2].Peer = "2"

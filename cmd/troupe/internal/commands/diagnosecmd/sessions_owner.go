@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admin/adminapi"
-	"troupe/actors/admission"
 	"troupe/actors/telemetry/expiries"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 	"troupe/cmd/troupe/internal/cmdutil/target"
@@ -70,7 +69,7 @@ func lastConnection(ctx context.Context, members []target.MemberAdmin, session s
 func unconnectedOwner(session string, stored *adminapi.StoredSession, last *expiries.Connection, lastServer wire.ServerID,
 	servers []adminapi.MemberResult,
 ) (row sessionRow, note string) {
-	row = sessionRow{SessionUsage: admission.SessionUsage{Session: session, Remote: "disconnected", Client: "-", Users: []string{}},
+	row = sessionRow{Session: session, Remote: "disconnected", Client: "-", Users: []string{},
 		Unknown: []string{"server", "client", "users", "requests_per_second", "watches"}}
 	if stored != nil {
 		row.Ephemerals = stored.Ephemerals

@@ -8,16 +8,14 @@ import (
 
 	"github.com/clipperhouse/displaywidth"
 
-	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
 )
 
 func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
-	r := topResult{Top: adminapi.Top{
+	r := topResult{
 		Clients: []admission.ClientUsage{{Client: "sasl:" + strings.Repeat("보고서", 20), Cost: 1234567, Requests: 7654321,
 			Memory: 300 << 20, Watches: 987654, Weight: 1}},
-		Paths: []admission.PathUsage{{Path: strings.Repeat("/deep", 30), Requests: 424242}},
-	}}
+		Paths: []admission.PathUsage{{Path: strings.Repeat("/deep", 30), Requests: 424242}}}
 	for _, width := range []int{50, 80, 120} {
 		view := string((&topCommand{sort: "memory"}).render(r, width))
 		for line := range strings.Lines(view) {
@@ -34,7 +32,7 @@ func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
 }
 
 func TestTop_PipedOutputHasEveryColumn(t *testing.T) {
-	r := topResult{Top: adminapi.Top{Clients: []admission.ClientUsage{{Client: "a", Weight: 4, Errors: 8}}}}
+	r := topResult{Clients: []admission.ClientUsage{{Client: "a", Weight: 4, Errors: 8}}}
 	view := string((&topCommand{sort: "cost"}).render(r, 0))
 	for _, want := range []string{"MEMORY ERRORS/S NOTES", "B 8 weight 4"} {
 		if !strings.Contains(strings.Join(strings.Fields(view), " "), want) {

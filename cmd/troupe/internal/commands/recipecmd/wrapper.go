@@ -78,12 +78,11 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 		return cannotStart(command[0], errors.Unwrap(err))
 	}
 	w.command = wrapped.Command{Path: executable, Args: command, Env: os.Environ()}
-	w.command.Options = wrapped.Options{Name: cmd.CommandPath(), Options: job.Options{
+	w.command.Options = wrapped.Options{Name: cmd.CommandPath(),
 		KeepDaemons:  w.keepDaemons,
 		Grace:        time.Duration(w.grace.duration),
 		KillAfter:    time.Duration(w.killAfter),
-		AnnounceWait: term.IsTerminal(syscall.Stderr),
-	}}
+		AnnounceWait: term.IsTerminal(syscall.Stderr)}
 	w.need = grantNeed{path: w.path, rights: grants.Write}
 	if err := w.resolve(cmd); err != nil {
 		return w.failure(err)

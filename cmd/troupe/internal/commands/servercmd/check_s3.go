@@ -117,12 +117,12 @@ func readBackupEnvironment(path string) (map[string]string, error) {
 		variables["HOME"] = account.HomeDir
 	}
 	for _, m := range assignment.FindAllStringSubmatch(strings.ReplaceAll(string(text), "\r", "\n"), -1) {
-		value := ""
+		var value strings.Builder
 		for _, part := range quotedParts.FindAllStringSubmatch(m[assignment.SubexpIndex("quoted")], -1) {
-			value += part[1] + escape.ReplaceAllString(part[2], "$1")
+			value.WriteString(part[1] + escape.ReplaceAllString(part[2], "$1"))
 		}
 		rest := escape.ReplaceAllString(strings.TrimLeft(m[assignment.SubexpIndex("rest")], " \t"), "$1")
-		variables[m[assignment.SubexpIndex("name")]] = value + strings.TrimRight(rest, " \t")
+		variables[m[assignment.SubexpIndex("name")]] = value.String() + strings.TrimRight(rest, " \t")
 	}
 	return variables, nil
 }

@@ -83,7 +83,7 @@ func TestDefaults_ShowAnOutsiderNothingAndNeedNoStepOnTheServer(t *testing.T) {
 	bob := dialAs(t, s, "bob", "bobsecret")
 	cmdtest.Create(t, bob, "/payroll", wire.ModePersistent)
 	shown := func() (all string) {
-		for _, word := range strings.Fields("apiv conf cons dirs envi ftfl gtmk hash hlth isro lgif mntr ruok srvr stat wchs") {
+		for word := range strings.FieldsSeq("apiv conf cons dirs envi ftfl gtmk hash hlth isro lgif mntr ruok srvr stat wchs") {
 			answer, err := s.FourLetterWord(wait.WithTimeout(t, cmdtest.Timeout), word)
 			require.NoError(t, err)
 			all += answer

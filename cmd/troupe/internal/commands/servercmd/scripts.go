@@ -7,7 +7,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/internal/cmdutil/daemon"
-	"troupe/cmd/troupe/internal/cmdutil/target"
 	"troupe/cmd/troupe/internal/server/onlinerepair"
 )
 
@@ -15,12 +14,12 @@ import (
 type Scripts struct{}
 
 func (Scripts) CheckStart(configPath string, errs io.Writer) (*config.Config, error) {
-	options := startOptions{ConfigFile: target.ConfigFile{Path: configPath}}
+	options := startOptions{Path: configPath}
 	return options.check(errs)
 }
 
 func (Scripts) Launch(cfg *config.Config, logPath string, wait time.Duration) (daemon.LaunchResult, error) {
-	options := startOptions{ConfigFile: target.ConfigFile{Path: cfg.File}, wait: wait, logPath: logPath}
+	options := startOptions{Path: cfg.File, wait: wait, logPath: logPath}
 	return options.launch(cfg)
 }
 

@@ -67,7 +67,7 @@ func RestrictRootACL(ctx context.Context, dataDir string, server client.Options)
 		return err
 	}
 	var acl []wire.ACL
-	for _, owner := range strings.Fields(string(text)) {
+	for owner := range strings.FieldsSeq(string(text)) {
 		acl = append(acl, wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: owner}})
 	}
 	c, err := client.Dial(ctx, server)

@@ -68,8 +68,7 @@ func (e *statusError) Error() string {
 
 // statusOf returns the HTTP status of an API error, and 0 for any other error.
 func statusOf(err error) int {
-	var status *statusError
-	if errors.As(err, &status) {
+	if status, ok := errors.AsType[*statusError](err); ok {
 		return status.Code
 	}
 	return 0

@@ -225,7 +225,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 // there is a later one.
 func TestFindTxnID_IgnoresSnapshotsAfterGivenZxid(t *testing.T) {
 	dir, m := sampleBackup(t)
-	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
+	m.Snapshots = append(m.Snapshots, SnapshotFile{File: snapshotName(0x20), Zxid: 0x20})
 	if mark, err := m.findTxnID(dirStorage(dir), 9); err != nil || mark.Zxid == 0 || mark.Zxid > 9 {
 		t.Errorf("got %+v, %v, want a zxid from 1 to 9", mark, err)
 	}
@@ -239,7 +239,7 @@ func (allFilesExist) size(string) (int64, error) { return 0, nil }
 // With a retention of 20 minutes, pruning keeps the files needed to restore that period, and a new snapshot is due
 // after 10 minutes.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
-	k := &run{Options: Options{Retention: 20 * time.Minute}, manifest: gapped(), dir: allFilesExist{}}
+	k := &run{Retention: 20 * time.Minute, manifest: gapped(), dir: allFilesExist{}}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
 	if !k.snapshotDue(now) || k.snapshotDue(now.Add(-10*time.Minute)) {
 		t.Error("another snapshot is not due after half of the time")

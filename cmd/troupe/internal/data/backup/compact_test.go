@@ -29,7 +29,7 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	t.Parallel()
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	k := &run{Options: Options{Retention: keep, Interval: every}, dir: allFilesExist{},
+	k := &run{Retention: keep, Interval: every, dir: allFilesExist{},
 		manifest: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
 	m, limit, written, rewritten := k.manifest, 0, int64(0), int64(0)
 	for range 40 * 24 * time.Hour / every {
@@ -37,7 +37,7 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 		if k.snapshotDue(now) {
 			m.Snapshots = append(m.Snapshots, SnapshotFile{Zxid: m.Zxid + 1, Time: now})
 		}
-		m.Logs, m.Zxid = append(m.Logs, LogFile{FileEntry: FileEntry{Bytes: logBytes}, AfterZxid: m.Zxid, LastZxid: m.Zxid + 2, Time: now}), m.Zxid+2
+		m.Logs, m.Zxid = append(m.Logs, LogFile{Bytes: logBytes, AfterZxid: m.Zxid, LastZxid: m.Zxid + 2, Time: now}), m.Zxid+2
 		k.prune(now)
 		if first, end := m.mergeableRun(); first < end {
 			merged := mergedLog(m.Logs[first:end])

@@ -41,7 +41,7 @@ func (t *run) copySnapshot(ctx context.Context) error {
 		return err
 	}
 	defer r.Body.Close()
-	s := &copiedSnapshot{SnapshotFile: SnapshotFile{Digest: digestHeader(r)}, voters: voters, clusterID: t.firstBarrier.ClusterID}
+	s := &copiedSnapshot{Digest: digestHeader(r), voters: voters, clusterID: t.firstBarrier.ClusterID}
 	if err := s.Zxid.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
 		return fmt.Errorf("the response from %s/snapshot has no valid last_zxid header: %w", t.endpoint, err)
 	}

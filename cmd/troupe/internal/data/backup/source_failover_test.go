@@ -105,7 +105,7 @@ func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 // Two first backups to one directory race. The slower one must leave the finished backup unchanged.
 func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
-	k := &run{Options: Options{Store: &Store{storage: dirStorage(to)}}, servers: []*backupSource{fakeSource(t, nil)}}
+	k := &run{Store: &Store{storage: dirStorage(to)}, servers: []*backupSource{fakeSource(t, nil)}}
 	if err := k.createDirectory(t.Context()); !errors.Is(err, errConflict) {
 		t.Errorf("got %v, want a conflict", err)
 	}

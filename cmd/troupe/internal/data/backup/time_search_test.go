@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/admin/adminapi"
 	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -155,11 +154,11 @@ func TestRecordClockStep_TellsAStepFromAPauseAndFromAnotherWriter(t *testing.T) 
 		"a large step between two runs":    {25 * time.Hour, 24 * time.Hour, false, true},
 		"another writer, whose clock lags": {20 * time.Second, -9 * time.Hour, false, false},
 	} {
-		r := &run{Options: Options{Store: new(Store)}, manifest: &Manifest{Zxid: 5, Time: clockTestStart, Snapshots: []SnapshotFile{{Zxid: 1}}}}
-		r.firstBarrier = &barrier{BackupBarrier: adminapi.BackupBarrier{Zxid: 9, TimeMillis: clockTestStart.Add(c.leaderAdvanced).UnixMilli()},
+		r := &run{Store: new(Store), manifest: &Manifest{Zxid: 5, Time: clockTestStart, Snapshots: []SnapshotFile{{Zxid: 1}}}}
+		r.firstBarrier = &barrier{Zxid: 9, TimeMillis: clockTestStart.Add(c.leaderAdvanced).UnixMilli(),
 			requested: clockTestStart.Add(c.writerAdvanced), received: clockTestStart.Add(c.writerAdvanced), leaderAhead: c.leaderAdvanced - c.writerAdvanced}
 		if c.sameProcess {
-			r.Store.writer.lastBarrier = &barrier{BackupBarrier: adminapi.BackupBarrier{Zxid: 5, TimeMillis: clockTestStart.UnixMilli()},
+			r.Store.writer.lastBarrier = &barrier{Zxid: 5, TimeMillis: clockTestStart.UnixMilli(),
 				requested: clockTestStart, received: clockTestStart}
 		}
 		r.recordClockStep()

@@ -24,7 +24,7 @@ func TestRetention_OtherTimelineExpiresByTheLongerPeriod(t *testing.T) {
 		"this one keeps everything":        {0, 90 * day, 2 * day, 90 * day, false},
 		"the other one has ended recently": {2 * day, 90 * day, 2 * day, day, false},
 	} {
-		k := &run{Options: Options{Retention: c.ownKeep}, manifest: &Manifest{Began: now.Add(-c.ownAge)}}
+		k := &run{Retention: c.ownKeep, manifest: &Manifest{Began: now.Add(-c.ownAge)}}
 		other := &Manifest{ClusterID: "other", Time: now.Add(-c.otherEnded), RetentionMillis: c.otherKeep.Milliseconds(), IntervalMillis: 20_000}
 		if got := k.hasExpired(other, now); got != c.want {
 			t.Errorf("%s: expired = %t, want %t", name, got, c.want)

@@ -170,6 +170,6 @@ func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
 	}
 	slices.SortFunc(order, func(i, j int) int { return strings.Compare(b.Names[i], b.Names[j]) })
 	for _, i := range order {
-		e.AddChild(b.Names[i]).Value = liveZnode{node: node{data: b.Data[i], stat: b.Stats[i]}, hasData: true}
+		e.AddChild(b.Names[i]).Value = liveZnode{data: b.Data[i], stat: b.Stats[i], hasData: true}
 	}
 }

@@ -123,7 +123,7 @@ func TestExtract_RefusesWhatPrecedesTheCheckpoint(t *testing.T) {
 }
 
 func queryAt(target backup.RecoveryTarget) UndoQuery {
-	return UndoQuery{SubtreeSelection: backup.SubtreeSelection{Target: target, Path: "/", RestorePath: "/"}}
+	return UndoQuery{Target: target, Path: "/", RestorePath: "/"}
 }
 
 func TestExtract_EmptyLogNamesTheZxidThatItCanRestore(t *testing.T) {

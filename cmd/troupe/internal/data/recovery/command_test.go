@@ -155,7 +155,7 @@ func TestRecover_ChangesNothingIfItRefusesOrIsRepeated(t *testing.T) {
 	member := memberOf(1, 2, 3)
 	two := listing(1, 2)
 	restored := func(d *datatest.Disk) {
-		d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{RestorePoint: peermsg.RestorePoint{ID: "backup"}}))
+		d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{ID: "backup"}))
 	}
 	laterFormat := func(d *datatest.Disk) {
 		d.Must(os.WriteFile(filepath.Join(d.Config.StateDir(), metadata.MembershipFile.Name), []byte("troupe membership 2\n"), 0o600))
@@ -203,7 +203,7 @@ func TestRecover_ChangesNothingIfItRefusesOrIsRepeated(t *testing.T) {
 func TestRecover_OnlyTheSuccessorInheritsLosses(t *testing.T) {
 	for _, isCopy := range []bool{false, true} {
 		d := build(t, steps{memberOf(1, 2, 3), listing(1, 4)})
-		d.Must(metadata.SetLostWrites(d.Config.DataDir, nil, []peermsg.LostWrites{{LossID: peermsg.LossID{Server: 2, Zxid: 9}}}))
+		d.Must(metadata.SetLostWrites(d.Config.DataDir, nil, []peermsg.LostWrites{{Server: 2, Zxid: 9}}))
 		d.Must(metadata.SaveRestoreRecord(d.Config.DataDir, nil, metadata.RestoreRecord{Ancestors: []string{"first"}}))
 		run, _ := command(d)
 		run.Copy = isCopy

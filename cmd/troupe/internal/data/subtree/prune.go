@@ -39,7 +39,7 @@ func (z *liveZnode) encode(e *wire.Encoder) {
 }
 
 func (z *liveZnode) decode(path string, d *wire.Decoder) {
-	*z = liveZnode{path: path, state: state{data: d.Buffer(), stat: d.Stat()}}
+	*z = liveZnode{path: path, data: d.Buffer(), stat: d.Stat()}
 }
 
 // listChildren adds the names of their children to the states of the wanted znodes at or below the subtree's root.

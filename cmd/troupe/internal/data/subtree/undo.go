@@ -49,7 +49,7 @@ func (p *Plan) planUndo(n *Node, live *state, up *parent) *parent {
 	switch {
 	case why == "" && r.WasCreated:
 		self := parentAt(live)
-		self.created = &createdZnode{pruneCandidate: pruneCandidate{liveZnode: &liveZnode{path: n.Path, state: *live}, approved: p.approved}}
+		self.created = &createdZnode{liveZnode: &liveZnode{path: n.Path, state: *live}, approved: p.approved}
 		return self
 	case why == "":
 		return p.add(n, live, up)

@@ -72,7 +72,7 @@ func (w *walker) walk(ctx context.Context, root string, visit func(Node, wire.St
 // readAhead reads the metadata of znodes, and then the content of those that are small.
 func (w *walker) readAhead(ctx context.Context, batch []*treewalk.Entry[*visitedZnode]) error {
 	for _, e := range batch {
-		e.Value = &visitedZnode{Node: Node{Path: e.Path}}
+		e.Value = &visitedZnode{Path: e.Path}
 	}
 	if err := w.readMetadata(ctx, batch); err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/actors/ensemble/apache"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/sys/proc"
 	"troupe/cluster/membership"
@@ -57,7 +56,7 @@ func TestMemberLines_AvoidZooKeepersPorts(t *testing.T) {
 }
 
 func TestClosedConfig_GivesATLSOnlyServerNoPlaintextPort(t *testing.T) {
-	r := &record{Preparation: apache.Preparation{ClosedPort: 2282, ClosedIsTLS: true}}
+	r := &record{ClosedPort: 2282, ClosedIsTLS: true}
 	got := strings.Join(shownSettings(closedConfig("secureClientPort = 2281\nmetricsProvider.httpPort=7000\nadmin.enableServer=true", r, true)), " ")
 	const want = "secureClientPortAddress=127.0.0.1 secureClientPort=2282 admin.enableServer=false leaderConnectDelayDuringRetryMs=1000 " +
 		"authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider"

@@ -47,7 +47,7 @@ type offlinePlan struct {
 
 // newOfflinePlan derives the files, and changes nothing.
 func newOfflinePlan(o Options, service Service) (*offlinePlan, error) {
-	p := &offlinePlan{plan: plan{options: o}, copies: map[string]*file{}}
+	p := &offlinePlan{options: o, copies: map[string]*file{}}
 	if err := p.read(o, service); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestHasTakenOver_TellsAMigrationFromARestore(t *testing.T) {
-	restored := &metadata.RestoreRecord{RestorePoint: peermsg.RestorePoint{ID: "0x5-1"}}
+	restored := &metadata.RestoreRecord{ID: "0x5-1"}
 	for name, test := range map[string]struct {
 		record *metadata.RestoreRecord
 		beside files
