@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -44,6 +45,10 @@ const (
 	// A batch also costs every server CPU time, which limits the throughput if disks and network are fast. That counts as twice
 	// the commit latency, within these bounds. The lower one is also the resolution of Go's timers.
 	minBatchCost, maxCPUCost = time.Millisecond, 2 * time.Millisecond
+	// Busy CPUs add to that, in proportion to the time that a commit waits for them.
+	queueingWeight = 2
+	// A latency's floor rises by 1/floorBatches with each batch, so that it follows a disk or network that has become slower.
+	floorBatches = 32
 	// Writers are answered one by one, so each concurrent one adds replyCost, up to maxConcurrency.
 	replyCost, maxConcurrency = 80 * time.Microsecond, 64
 	// A full batch waits for no writer. Its time goes into its records, which another batch would not share.
@@ -74,10 +79,11 @@ type writeRun struct {
 	sentAt  time.Duration
 }
 
-// stopwatch keeps the moving average of a batch's latency, by timing one batch at a time.
+// stopwatch keeps the moving average and the floor of a batch's latency, by timing one batch at a time.
 type stopwatch struct {
 	mean      time.Duration
-	batch     wire.Zxid // the last record of the batch that is being timed; 0 if there is none
+	floor     time.Duration // about the lowest of the recent latencies
+	batch     wire.Zxid     // the last record of the batch that is being timed; 0 if there is none
 	startedAt time.Duration
 }
 
@@ -93,16 +99,20 @@ func (s *stopwatch) stopIfReached(z wire.Zxid, now time.Duration) {
 		return
 	}
 	s.batch = 0
-	sample := min(now-s.startedAt, 2*s.mean+minBatchCost) // one stall must not lengthen the next waits
+	latency := now - s.startedAt
+	sample := min(latency, 2*s.mean+minBatchCost) // one stall must not lengthen the next waits
 	s.mean += (sample - s.mean) / 8
+	s.floor = min(latency, cmp.Or(s.floor+s.floor/floorBatches, latency))
 }
 
 // batchCost returns what a write loses if it just misses a batch.
 func (g *groupCommit) batchCost() time.Duration {
-	if restsForNetwork := g.commit.mean > 2*g.logWrite.mean+minBatchCost/2; restsForNetwork {
+	// Disks and network take about the same time for each batch. What a commit takes above its floor, it waits for busy CPUs.
+	if restsForNetwork := g.commit.floor > 2*g.logWrite.mean+minBatchCost/2; restsForNetwork {
 		return g.logWrite.mean // the CPUs have time to spare
 	}
-	cpuCost := min(max(2*g.commit.mean, minBatchCost), maxCPUCost)
+	queueing := max(g.commit.mean-g.commit.floor, 0)
+	cpuCost := min(max(2*g.commit.mean, minBatchCost), maxCPUCost) + queueingWeight*queueing
 	return max(g.logWrite.mean, cpuCost) + replyCost*time.Duration(min(g.concurrency, maxConcurrency))
 }
 

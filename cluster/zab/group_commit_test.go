@@ -161,6 +161,29 @@ func TestGroupCommit_WaitsOnlyOnceForAWriterThatHasStopped(t *testing.T) {
 	}
 }
 
+// Busy CPUs lengthen the writers' pauses too. If the writers then took turns, their batches would keep the CPUs busy.
+func TestGroupCommit_BusyCPUsMakeABatchWorthALongerWait(t *testing.T) {
+	const pause = 3500 * time.Microsecond
+	for name, c := range map[string]struct {
+		commits  [2]time.Duration // in turn
+		wantWait bool
+	}{
+		"commits queue":             {commits: [2]time.Duration{time.Millisecond, 4 * time.Millisecond}, wantWait: true},
+		"commits take a fixed time": {commits: [2]time.Duration{2500 * time.Microsecond, 2500 * time.Microsecond}},
+	} {
+		r := &loopFixture{leaderFixture: lead(t, 1, history(5, 5))}
+		for i := range 60 {
+			r.step(writesOf(1, 1)).step(writesOf(2, 1)).step(Flush{r.now})
+			r.now += c.commits[i%2]
+			r.step(Logged{r.l.LastProposed()}).step(Flush{r.now})
+			r.now += pause
+		}
+		if waits := !r.sendsAfter(writesOf(1, 1)); waits != c.wantWait {
+			t.Errorf("%s: the first writer waits for the second = %v, want %v", name, waits, c.wantWait)
+		}
+	}
+}
+
 func TestGroupCommit_AStallOfTheDiskDoesNotLengthenTheWaits(t *testing.T) {
 	r := twoLoopingWriters(t)
 	r.step(writesOf(1, 1)).step(writesOf(2, 1)).step(Flush{r.now})
