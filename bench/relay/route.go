@@ -136,8 +136,12 @@ func (d Direction) delayed(ctx context.Context, read func() chunk) (next func() 
 	}
 }
 
-// sleepUntil sleeps in a system call, because the timers of an idle Go process have a resolution of a millisecond.
+// sleepUntil spends its last moments in a system call, because the timers of an idle Go process can be a millisecond late.
+// It must not spend longer there: the call keeps one of the scheduler's few processors for up to 20 ms, so the links would
+// wait for each other.
 func sleepUntil(due time.Time) {
+	const timerError = 1200 * time.Microsecond
+	time.Sleep(time.Until(due) - timerError)
 	for rest := time.Until(due); rest > 0; rest = time.Until(due) {
 		timeout := unix.NsecToTimeval(rest.Nanoseconds())
 		_, _ = unix.Select(0, nil, nil, nil, &timeout) // after EINTR, the loop sleeps again
