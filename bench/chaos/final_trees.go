@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +23,7 @@ const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
 
 // CollectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
 // sessions, TTL znodes and empty containers to expire.
-func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
+func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string, readSessions SessionReader) (err error) {
 	var conns []*client.Conn
 	defer func() {
 		for _, c := range conns {
@@ -44,7 +43,7 @@ func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 			return err
 		}
 	}
-	e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns))
+	e.FinalSessions, err = awaitSessions(ctx, addrs, readSessions, len(conns))
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 func (o *Options) awaitFinalTrees(ctx context.Context, e *checks.RunRecord, addrs []string) error {
 	const pause = time.Second
 	for late := time.Now().Add(o.RecoveryTimeout); ; {
-		err := CollectTrees(ctx, e, addrs)
+		err := CollectTrees(ctx, e, addrs, ListSessions)
 		if err == nil || isWrongAnswer(err) || ctx.Err() != nil || !time.Now().Before(late) {
 			return err
 		}
@@ -93,18 +92,16 @@ func isWrongAnswer(err error) bool {
 const PollInterval = 100 * time.Millisecond
 
 // awaitSessions waits up to expiryTime until all servers list the same sessions, and their number equals want. It
-// returns each server's session ids by address, even if they still differ.
-func awaitSessions(ctx context.Context, addrs []string, want int) (all map[string][]string, err error) {
+// returns each server's sessions by address, even if they still differ.
+func awaitSessions(ctx context.Context, addrs []string, read SessionReader, want int) (all map[string]checks.Sessions, err error) {
 	for late := time.Now().Add(expiryTime); ; {
-		all = make(map[string][]string)
+		all = make(map[string]checks.Sessions)
 		done := true
 		for _, addr := range addrs {
-			dump, err := dumpSessions(ctx, addr)
-			if err != nil {
+			if all[addr], err = read(ctx, addr); err != nil {
 				return nil, err
 			}
-			all[addr] = dump.ids
-			done = done && len(all[addr]) == want && slices.Equal(all[addr], all[addrs[0]])
+			done = done && all[addr].Count == want && all[addr].Equal(all[addrs[0]])
 		}
 		if done || time.Now().After(late) {
 			return all, nil // differing session lists are reported later, by the check named "equal"

@@ -5,17 +5,43 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"troupe/bench/checks"
 	"troupe/bench/internal/application"
 	"troupe/wire/probe"
 )
 
 var (
-	sessionID = regexp.MustCompile(`0x[0-9a-f]+`)
+	sessionID    = regexp.MustCompile(`0x[0-9a-f]+`)
+	sessionCount = regexp.MustCompile(`(?m)^zk_global_sessions\t(\d+)$`)
 	// ephemeralList matches a session's id, and the lines with its paths.
 	ephemeralList = regexp.MustCompile(`(?m)^(0x[0-9a-f]+):((?:\n\t/.*)+)`)
 )
+
+// SessionReader returns the sessions that the server at addr knows.
+type SessionReader func(ctx context.Context, addr string) (checks.Sessions, error)
+
+// ListSessions is the SessionReader for servers that answer the word dump.
+func ListSessions(ctx context.Context, addr string) (checks.Sessions, error) {
+	dump, err := dumpSessions(ctx, addr)
+	return checks.Sessions{Count: len(dump.ids), IDs: dump.ids}, err
+}
+
+// CountSessions is the SessionReader for servers with grants, which turn the word dump off.
+func CountSessions(ctx context.Context, addr string) (checks.Sessions, error) {
+	answer, err := probe.FourLetterWord(ctx, addr, "mntr")
+	if err != nil {
+		return checks.Sessions{}, err
+	}
+	match := sessionCount.FindStringSubmatch(answer)
+	if match == nil {
+		return checks.Sessions{}, fmt.Errorf("mntr of %s answered %q", addr, answer)
+	}
+	count, err := strconv.Atoi(match[1])
+	return checks.Sessions{Count: count}, err
+}
 
 // sessionDump is a server's answer to the four-letter word dump.
 type sessionDump struct {

@@ -19,12 +19,22 @@ func CompareTrees(a, b clients.Tree) (violations []string) {
 	return violations
 }
 
+// Sessions are the sessions that one server knows.
+type Sessions struct {
+	Count int
+	IDs   []string // sorted; nil if the server only tells their number
+}
+
+func (s Sessions) Equal(other Sessions) bool {
+	return s.Count == other.Count && slices.Equal(s.IDs, other.IDs)
+}
+
 // checkTreesEqual checks that all servers have the same final tree and the same sessions.
 func checkTreesEqual(e *RunRecord) (found []Violation) {
 	servers := slices.Sorted(maps.Keys(e.FinalTrees))
 	for _, other := range servers[min(1, len(servers)):] {
-		if a, b := e.FinalSessions[servers[0]], e.FinalSessions[other]; !slices.Equal(a, b) {
-			found = append(found, violationf("%s has sessions %v, %s has %v", servers[0], a, other, b))
+		if a, b := e.FinalSessions[servers[0]], e.FinalSessions[other]; !a.Equal(b) {
+			found = append(found, violationf("%s has sessions %+v, %s has %+v", servers[0], a, other, b))
 		}
 		a, b := e.FinalTrees[servers[0]], e.FinalTrees[other]
 		for _, p := range differingPaths(a, b) {

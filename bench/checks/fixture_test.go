@@ -22,7 +22,7 @@ func correctRun() *RunRecord {
 		"/troupe_chaos/numbered/n-of somebody": {Data: "who"},
 	}
 	e := &RunRecord{
-		FinalSessions:      map[string][]string{"a": {"0x1", "0x2"}, "b": {"0x1", "0x2"}, "c": {"0x1", "0x2"}},
+		FinalSessions:      map[string]Sessions{"a": {1, []string{"0x1"}}, "b": {1, []string{"0x1"}}, "c": {1, []string{"0x1"}}},
 		LeaderObservations: []LeaderObservation{{0, 1}, {1 * time.Second, 1}},
 		Ops: []history.Op{
 			{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Start: 1, End: 5, Outcome: history.Succeeded, Version: 1, Zxid: 1},

@@ -16,9 +16,8 @@ type RunRecord struct {
 	Outages                []Outage
 	UndeletedExpiredZnodes []string                // TTL znodes and containers that still existed after their expiry
 	FinalTrees             map[string]clients.Tree // by server, read when all sessions had ended; nil if a server did not serve at the end
-	// FinalSessions are the ids of each server's sessions when the trees were read, sorted. Only the sessions that read the
-	// trees should be left.
-	FinalSessions  map[string][]string
+	// FinalSessions are each server's sessions when the trees were read. Only the sessions that read the trees should be left.
+	FinalSessions  map[string]Sessions
 	RecoveryErr    error    // error that ended the run: a server did not serve again, or a session did not close
 	PanicsAndRaces []string // signs of bugs in the servers' logs
 	LocalSessions  bool     // the servers have localSessionsEnabled

@@ -226,7 +226,11 @@ var spoilings = []mutation{
 		node(e, "b", "/troupe_chaos/made/1.1", func(n *clients.Node) { n.ACL = "[]" })
 	}},
 	{"a server has an extra znode", "equal", func(e *RunRecord) { e.FinalTrees["a"]["/more"] = clients.Node{} }},
-	{"a server has an extra session", "equal", func(e *RunRecord) { e.FinalSessions["b"] = append(e.FinalSessions["b"], "0x3") }},
+	{"a server has an extra session", "equal", func(e *RunRecord) { e.FinalSessions["b"] = Sessions{2, []string{"0x1", "0x3"}} }},
+	{"a server has another session", "equal", func(e *RunRecord) { e.FinalSessions["b"] = Sessions{1, []string{"0x3"}} }},
+	{"a server counts an extra session", "equal", func(e *RunRecord) {
+		e.FinalSessions = map[string]Sessions{"a": {Count: 1}, "b": {Count: 2}, "c": {Count: 1}}
+	}},
 
 	{"an ephemeral is left", "ephemerals", func(e *RunRecord) {
 		for s := range e.FinalTrees {

@@ -169,8 +169,12 @@ func (r *Run) endSegment(ctx context.Context, failure error) error {
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: f.InjectedAt, End: f.RecoveredAt})
 	}
 	if evidence.RecoveryErr == nil {
+		readSessions := chaos.ListSessions
+		if r.Options.Profile.Grants {
+			readSessions = chaos.CountSessions
+		}
 		evidence.RecoveryErr = r.withAllWords(ctx, func() error { // the session lists need dump
-			return r.Eventually(ctx, func(ctx context.Context) error { return chaos.CollectTrees(ctx, evidence, r.Addrs(0)) })
+			return r.Eventually(ctx, func(ctx context.Context) error { return chaos.CollectTrees(ctx, evidence, r.Addrs(0), readSessions) })
 		})
 	}
 	checked := chaos.NewReport(r.Options.Options, faults, nil, evidence)
