@@ -83,9 +83,9 @@ func (s *Setup) reportDiscardedData(e Environment, refuse func(format string, ar
 		s.warn(problem, "the transaction log", log, "see")
 	case e.isKept(log) && e.isInEmptyDir(data):
 		s.warn(problem, "the snapshot", data, "see")
-	case e.isKept(data) && !e.isKept(log):
+	case e.isKept(data) && !e.isKept(log), e.isInEmptyDir(data) && !e.IsPersistent(log): // an emptyDir outlives a container, too
 		report(problem, "the transaction log", log, remedy)
-	case e.isKept(log) && !e.IsPersistent(data):
+	case e.isKept(log) && !e.IsPersistent(data), e.isInEmptyDir(log) && !e.IsPersistent(data):
 		report(problem, "the snapshot", data, remedy)
 	case isNew && !e.IsPersistent(data):
 		for _, pattern := range usualDataDirs {

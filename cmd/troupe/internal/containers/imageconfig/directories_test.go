@@ -155,6 +155,23 @@ func TestMountTable_TellsNamedFromAnonymousVolumes(t *testing.T) {
 	}
 }
 
+// When the pod's container restarts, the server would find only one of the two.
+func TestRead_RefusesAnEmptyDirForOnlySnapshotOrLog(t *testing.T) {
+	for name, c := range map[string]struct{ emptyDir, variables, refusal string }{
+		"only the log":      {emptyDir: "/datalog", refusal: "the snapshot is in /data"},
+		"only the snapshot": {emptyDir: "/data", variables: "ZOO_DATA_LOG_DIR=/datalog", refusal: "the transaction log is in /datalog"},
+		"both":              {emptyDir: "/data"},
+	} {
+		e := volumes{"", c.emptyDir}.environment("host", strings.Fields(c.variables))
+		e.MountPoints = []string{c.emptyDir}
+		e.EmptyDirs = []string{c.emptyDir}
+		_, err := Read(e)
+		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
+		}
+	}
+}
+
 func TestRead_PutsNoLogInAnEmptyDirBesideAClaim(t *testing.T) {
 	const apart = "/data/troupe/state /datalog/troupe/log"
 	for name, c := range map[string]struct{ emptyDirs, files, variables, log, warning string }{
