@@ -127,7 +127,7 @@ func TestLogins_RemovedUsersAndGrantsEndWithoutARestart(t *testing.T) {
 	n.upgrade(writerGrant("bob"))
 	awaitRefusal("grant")
 	users("bob,super", "first,third")
-	awaitRefusal("authenticat")
+	awaitRefusal("wrong user or password")
 	n.verify(1)
 	n.contains("the pod and its restarts", n.get("pod/zk-0", "{.metadata.uid} {.status.containerStatuses[0].restartCount}"), pod)
 }
