@@ -287,9 +287,9 @@ func (c *console) fill(command string) string {
 	})
 }
 
-// runScript plays a script: "> command" is sent, "! Type path" is the next watch event, any other
-// line is the next line of output, and lines that begin with "~ " come in whatever order. What
-// begins with "standalone: " or "ensemble: " is for such servers only. "#" begins a comment.
+// runScript plays a script: "> command" is sent, "! Type path" is the next watch event, and any other
+// line is the next line of output. Lines that begin with "~ ", and events that begin with "!~ ", come in
+// whatever order. What begins with "standalone: " or "ensemble: " is for such servers only. "#" begins a comment.
 func (c *console) runScript(script string) {
 	c.t.Helper()
 	text, err := os.ReadFile(script)
@@ -316,6 +316,12 @@ func (c *console) runScript(script string) {
 			unordered = append(unordered, line[2:])
 			if !strings.HasPrefix(lines[i+1], "~ ") {
 				c.expectLines(unordered...)
+				unordered = nil
+			}
+		case strings.HasPrefix(line, "!~ "):
+			unordered = append(unordered, line[3:])
+			if !strings.HasPrefix(lines[i+1], "!~ ") {
+				c.expectEvents(unordered...)
 				unordered = nil
 			}
 		default:
