@@ -7,7 +7,7 @@
 // requests.js binds each request to the login that the page shows.
 //
 // The Tree page (tree.js) has a model (tree_model.js), two panes (tree_view.js, znode_pane.js), and its own routes below
-// /console (tree_api.js); subtree_dialog.js drives the changes of whole subtrees. '.ci/run javascript' checks the types
+// /console (tree_api.js); subtree_dialog.js drives the changes of whole subtrees. '.ci/run scripts' checks the types
 // and the style of every script without the mark @ts-nocheck.
 //
 // Scripts insert clients' data only as text. The Content-Security-Policy makes the browser refuse markup from scripts,
