@@ -14,6 +14,7 @@ type Decision struct {
 	Path exactString `json:"path"`
 
 	Skip          bool `json:"skip,omitempty"`
+	Conflict      bool `json:"conflict,omitempty"` // only with Skip
 	Create        bool `json:"create,omitempty"`
 	SetData       bool `json:"set_data,omitempty"`
 	SetACL        bool `json:"set_acl,omitempty"`
@@ -33,7 +34,7 @@ func (p *Plan) decisions() iter.Seq[*Decision] {
 	parts := &table[Decision, *Decision]{spool: p.spool}
 	for c := range p.Changes {
 		if c.Action == Skip || c.Action == Conflict {
-			parts.add(&Decision{Path: exactString(c.Path), Skip: true})
+			parts.add(&Decision{Path: exactString(c.Path), Skip: true, Conflict: c.Action == Conflict})
 		}
 	}
 	for _, steps := range p.stepTables() {
@@ -64,6 +65,7 @@ func (p *Plan) decisions() iter.Seq[*Decision] {
 // merge adds another write of the same znode.
 func (d *Decision) merge(o *Decision) {
 	d.Skip = d.Skip || o.Skip
+	d.Conflict = d.Conflict || o.Conflict
 	d.Create = d.Create || o.Create
 	d.SetData = d.SetData || o.SetData
 	d.SetACL = d.SetACL || o.SetACL

@@ -146,6 +146,34 @@ func TestDeployment_WritesNothingAfterAClientsWrite(t *testing.T) {
 	}
 }
 
+func TestPlan_KeepsAConflictWhoseCauseHasVanished(t *testing.T) {
+	ctx, c := t.Context(), connect(t, server(t))
+	apply(t, c, files("/a"), Options{})
+	created := open("/a", "")
+	created.Reversal = &Reversal{WasCreated: true}
+	deleted := open("/a/blocker", "old")
+	deleted.Reversal = &Reversal{WasDeleted: true}
+	for name, test := range map[string]struct {
+		nodes   []Node
+		options Options
+		want    Action
+	}{
+		"the undo of a create": {nodes: []Node{created}, options: Options{Overwrite: true}, want: Conflict},
+		"the undo of a delete": {nodes: []Node{deleted}, want: Conflict},
+		"a deployment":         {nodes: files("/a", "/a/blocker=new", "/a/other"), options: deployment, want: Conflict},
+		"a restore that skips": {nodes: []Node{open("/a/blocker", "old")}, want: Skip},
+	} {
+		must(c.conn.Create(ctx, "/a/blocker", nil, wire.OpenACL, wire.ModeEphemeral))
+		first := must(newPlan(ctx, c, test.nodes, test.options))
+		test.options.Approved = must(ParseSavedPlan(strings.NewReader(planText(t, first.Save(Origin{})))))
+		must(c.conn.Do(ctx, &wire.Delete{Path: "/a/blocker", Version: -1}))
+		second := must(newPlan(ctx, c, test.nodes, test.options))
+		if first.Count(test.want) != 1 || second.Count(test.want) != 1 {
+			t.Errorf("%s: the action %q is planned %d and then %d times, want once each", name, test.want, first.Count(test.want), second.Count(test.want))
+		}
+	}
+}
+
 func TestDeployment_ReportsALostReplyTruthfully(t *testing.T) {
 	for _, isOverwritten := range []bool{false, true} {
 		ctx, o := t.Context(), server(t)

@@ -206,9 +206,11 @@ func (p *Plan) noteObstacle(n *Node, why string) {
 	}
 }
 
-// leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not said the same.
+// leaveAlone notes that a znode is not written. That is a conflict if an earlier plan has not shown a Skip for it. A conflict of
+// that plan remains one even if its cause is gone, because the znode is still not as wanted.
 func (p *Plan) leaveAlone(n *Node, why string) {
-	if p.opts.History.Fork == nil && (p.opts.Approved == nil || p.approved.Skip) {
+	wasSkipped := p.approved.Skip && !p.approved.Conflict
+	if p.opts.History.Fork == nil && (p.opts.Approved == nil || wasSkipped) {
 		p.note(n, Skip, why)
 	} else {
 		p.note(n, Conflict, why)

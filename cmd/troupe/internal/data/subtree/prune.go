@@ -206,6 +206,8 @@ func (p *Plan) planUnwanted(z, up *pruneCandidate) {
 		p.note(n, Skip, "an ephemeral znode is below it")
 		p.EphemeralCount++
 		up.hasEphemeral = true
+	case z.approved.Conflict:
+		p.leaveAlone(n, "the plan has a conflict for it, and does not delete it")
 	case p.opts.Approved != nil && !z.approved.Delete:
 		p.leaveAlone(n, "the source lacks it, and the plan does not delete it")
 	case p.opts.Approved != nil && !z.approved.allowsDelete(z.stat), since != 0 && z.stat.Mzxid > since:

@@ -110,7 +110,7 @@ func (c *Change) decode(path string, d *wire.Decoder) {
 func (c *Decision) key() string { return string(c.Path) }
 
 func (c *Decision) encode(e *wire.Encoder) {
-	for _, v := range [...]bool{c.Skip, c.Create, c.SetData, c.SetACL, c.FinishACL, c.RaiseSequence, c.Delete} {
+	for _, v := range [...]bool{c.Skip, c.Conflict, c.Create, c.SetData, c.SetACL, c.FinishACL, c.RaiseSequence, c.Delete} {
 		e.Bool(v)
 	}
 	e.String(c.Content)
@@ -120,8 +120,9 @@ func (c *Decision) encode(e *wire.Encoder) {
 }
 
 func (c *Decision) decode(path string, d *wire.Decoder) {
-	*c = Decision{Path: exactString(path), Skip: d.Bool(), Create: d.Bool(), SetData: d.Bool(), SetACL: d.Bool(), FinishACL: d.Bool(),
-		RaiseSequence: d.Bool(), Delete: d.Bool(), Content: d.String(), Czxid: wire.Zxid(d.Int64()), Mzxid: wire.Zxid(d.Int64()), Aversion: d.Int32()}
+	*c = Decision{Path: exactString(path), Skip: d.Bool(), Conflict: d.Bool(),
+		Create: d.Bool(), SetData: d.Bool(), SetACL: d.Bool(), FinishACL: d.Bool(), RaiseSequence: d.Bool(), Delete: d.Bool(),
+		Content: d.String(), Czxid: wire.Zxid(d.Int64()), Mzxid: wire.Zxid(d.Int64()), Aversion: d.Int32()}
 }
 
 func (c *sequenceCounter) key() string            { return c.path }
