@@ -39,6 +39,7 @@ func scanOn(checkpoint *znode.Tree, q Query, records []*schema.Record) *logScan 
 func scanWith(d *details, checkpoint *znode.Tree, q Query, records []*schema.Record) *logScan {
 	s := newScan(q)
 	s.tree, s.committed = newCompactTree(d, checkpoint.AppliedZxid()), records[len(records)-1].Zxid
+	s.hints.startAfter(records[0].Zxid - 1)
 	for path, z := range checkpoint.All() {
 		s.tree.load(path, z)
 	}

@@ -49,6 +49,10 @@ func (h *History) printUndo(out io.Writer) {
 	if d := h.earlierDeletion; d != nil {
 		fmt.Fprintf(out, "To undo the earlier deletion of %s, repeat this command with --to-zxid %v.\n", quoteIfNeeded(d.Path), d.change.Last)
 	}
+	if hint := h.UndoHint; hint != nil && hint.MayBePartial {
+		fmt.Fprintf(out, "The undo may be incomplete: the session may have begun to delete in the missing part of the log, and the command restores only "+
+			"the deletes from %v on. Restore any others from a backup, with 'troupe restore --path' and --time.\n", hint.change.First)
+	}
 	switch hint := h.UndoHint; {
 	case h.lacksChangeStart:
 		fmt.Fprintln(out, "The last change has many requests, and began before this log. To undo it, name a backup with --data.")

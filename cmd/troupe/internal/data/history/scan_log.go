@@ -33,6 +33,7 @@ type backupReplay struct {
 
 func (b *backupReplay) BeginSnapshot(at wire.Zxid) {
 	b.tree, b.previous = newCompactTree(b.details, at), at
+	b.hints.startAfter(at)
 }
 
 func (b *backupReplay) AddZnode(path string, z *schema.Znode) { b.tree.load(path, z) }
@@ -68,6 +69,7 @@ func (l *serverLog) readHistory(q Query) (*History, error) {
 	s.history.ReachesFirstTxn = l.trimmed == 0
 	s.history.UnusableCheckpoint = l.unusable
 	s.hints.isSetAside = l.isSetAside
+	s.hints.startAfter(l.trimmed)
 	err = l.scan(func(r *schema.Record) error {
 		s.record(r)
 		return nil

@@ -23,6 +23,8 @@ type UndoHint struct {
 	Command string `json:"command"`
 	// NeedsBackup means that the log cannot replay the change.
 	NeedsBackup bool `json:"-"`
+	// MayBePartial means that the change is a series of deletes that may have begun before the log.
+	MayBePartial bool `json:"may_be_partial,omitempty"`
 
 	change     backup.ChangeRange
 	before     wire.Zxid
@@ -80,6 +82,11 @@ type hintFinder struct {
 	series     map[wire.SessionID]*deleteSeries
 	paths      []string // a buffer for write.paths
 
+	// earlySessions are those that have a request within maxDeleteGap of startMillis, the time of the first request after a
+	// missing part of the log. The map is nil if the log is complete.
+	earlySessions map[wire.SessionID]bool
+	startMillis   int64
+
 	latest, latestDeletion *UndoHint
 }
 
@@ -89,6 +96,31 @@ func newHintFinder(q Query) *hintFinder {
 		f.roots = append(f.roots, up)
 	}
 	return f
+}
+
+// startAfter notes that the requests up to a zxid are missing.
+func (f *hintFinder) startAfter(missing wire.Zxid) {
+	clear(f.series)
+	if missing != 0 && missing >= f.FromZxid {
+		f.earlySessions = map[wire.SessionID]bool{}
+		f.startMillis = 0
+	}
+}
+
+// resumeSeries assumes that a session that is older than the log was deleting when the log began. If the log begins at 14:00:00,
+// a delete at 14:00:59 may continue that series. One at 14:01:01 does not, nor one after the session's other write.
+func (f *hintFinder) resumeSeries(r *schema.Record) {
+	if f.earlySessions == nil || f.earlySessions[r.Session] {
+		return
+	}
+	f.startMillis = cmp.Or(f.startMillis, r.Time) // a new leader's first record has no timestamp
+	if r.Time-f.startMillis > maxDeleteGap.Milliseconds() {
+		return
+	}
+	f.earlySessions[r.Session] = true
+	if r.Op != wire.OpCreateSession && r.Session != 0 {
+		f.series[r.Session] = &deleteSeries{within: slices.Repeat([]UndoHint{{MayBePartial: true}}, len(f.roots)), lastMillis: f.startMillis}
+	}
 }
 
 // addEvaluated takes a record that the tree does not have yet.
@@ -125,6 +157,7 @@ func (f *hintFinder) addRequested(r *schema.Record, before wire.Zxid) {
 
 func (f *hintFinder) add(w *write) {
 	f.paths = w.paths
+	f.resumeSeries(w.Record)
 	if m, isMarker := treeedit.ParseChangeMarker(w.Request); isMarker {
 		f.addMarker(w.Session, m)
 	}

@@ -35,6 +35,8 @@ func parseScript(script string) (records []*schema.Record) {
 		switch now += 1000; {
 		case words[1] == "wait":
 			now, r.Request = now+3_600_000, multi()
+		case words[1] == "connect":
+			r.Request = &wire.CreateSession{}
 		case words[1] == "end":
 			r.Request = treeedit.ChangeMarker{IsEnd: true}.Request("/")
 		case len(ops) == 1:
@@ -87,6 +89,36 @@ func TestUndoHint_NamesTheLastChangeThatIsListed(t *testing.T) {
 		}
 		if got := describeHint(scanOn(checkpoint, c.query, records).history); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestUndoHint_SaysThatADeletionMayHaveBegunBeforeTheLog(t *testing.T) {
+	const missing = "9 create /a /a/x /a/y /a/z /b; 1 delete /a/x; " // zxids 1 and 2
+	for name, c := range map[string]struct {
+		script    string
+		fromZxid  wire.Zxid
+		isPartial bool
+	}{
+		"at the log's start":      {script: "1 delete /a/y; 1 delete /a/z; 1 delete /a", isPartial: true},
+		"after another's request": {script: "2 set /b; 1 delete /a/y", isPartial: true},
+		"after a write elsewhere": {script: "1 set /b; 1 delete /a/y", isPartial: true},
+		"from before the log":     {script: "1 delete /a/y", fromZxid: 2, isPartial: true},
+		"from a zxid in the log":  {script: "1 delete /a/y", fromZxid: 3},
+		"after a pause":           {script: "2 set /b; 2 wait; 1 delete /a/y"},
+		"after a write there":     {script: "1 set /a; 1 delete /a/y"},
+		"in a new session":        {script: "2 connect; 2 delete /a/y"},
+		"in a marked change":      {script: "1 begin 0; 1 delete /a/y; 1 end"},
+	} {
+		records, checkpoint := parseScript(missing+c.script), znode.New()
+		for _, r := range records[:2] {
+			applyTo(checkpoint, r)
+		}
+		q := Query{Path: "/a", Recursive: true, FromZxid: c.fromZxid}
+		h := scanOn(checkpoint, q, records[2:]).history
+		var out strings.Builder
+		if err := h.Print(&out); err != nil || h.UndoHint == nil || strings.Contains(out.String(), "may be incomplete") != c.isPartial {
+			t.Errorf("%s: got %v and this output, want an undo with a warning: %t\n%s", name, err, c.isPartial, out.String())
 		}
 	}
 }
