@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/sys/flagusage"
 	"troupe/bench/chaos"
 	"troupe/bench/internal/report"
 )
@@ -31,6 +32,11 @@ func newCommand() *cobra.Command {
 	cmd.Long = help
 	cmd.SilenceErrors = true
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return report.Usage(err) })
+	printHelp := cmd.HelpFunc()
+	cmd.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		flagusage.OmitSwitchValues(cmd.LocalFlags())
+		printHelp(cmd, args)
+	})
 	return cmd
 }
 

@@ -38,6 +38,17 @@ func TestCommand_RefusesAnInvalidLineBeforeItCreatesAnything(t *testing.T) {
 	}
 }
 
+func TestHelp_ShowsSwitchesWithoutValues(t *testing.T) {
+	var out strings.Builder
+	cmd := newCommand()
+	cmd.SetOut(&out)
+	cmd.SetArgs([]string{"--help"})
+	err := cmd.Execute()
+	if text := out.String(); err != nil || !strings.Contains(text, "--list ") || strings.Contains(text, "true|false") || strings.Contains(text, "(default false)") {
+		t.Errorf("got %v and this help, want switches without values:\n%s", err, text)
+	}
+}
+
 // Otherwise troupe chaos would name this tool for a fault that it lacks.
 func TestFaults_IncludeThoseThatTroupeChaosRefersTo(t *testing.T) {
 	all := slices.Concat(chaos.AllFaultNames(recipes.Name), chaos.AllFaultNames(production.Name))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/sys/flagusage"
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 )
@@ -57,8 +58,8 @@ func NewRoot() *cobra.Command {
 	root.SetFlagErrorFunc(explainFlagError)
 	printHelp := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		output.OmitSwitchValues(cmd.LocalFlags())
-		output.OmitSwitchValues(cmd.InheritedFlags())
+		flagusage.OmitSwitchValues(cmd.LocalFlags())
+		flagusage.OmitSwitchValues(cmd.InheritedFlags())
 		printHelp(cmd, args)
 	})
 	cobra.EnableCommandSorting = false

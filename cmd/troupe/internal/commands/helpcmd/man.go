@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/sys/flagusage"
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/internal/cmdutil/output"
 )
@@ -41,7 +42,7 @@ func writeMan(w io.Writer, root *cobra.Command) error {
 			case !c.IsAvailableCommand() || c.Name() == "help":
 			default:
 				text := c.UseLine() + "\n\n" + c.Long + "\n"
-				output.OmitSwitchValues(c.LocalFlags())
+				flagusage.OmitSwitchValues(c.LocalFlags())
 				if flags := c.LocalFlags().FlagUsages(); flags != "" {
 					text += "\n" + flags
 				}

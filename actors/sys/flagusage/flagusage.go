@@ -1,4 +1,5 @@
-package output
+// Package flagusage corrects the usage texts of command-line flags.
+package flagusage
 
 import "github.com/spf13/pflag"
 
