@@ -199,3 +199,77 @@ func TestGroupCommit_ForgetsIdleSessions(t *testing.T) {
 		t.Errorf("an idle leader keeps %+v", g)
 	}
 }
+
+func TestGroupCommit_RemembersActiveSessions(t *testing.T) {
+	r := twoLoopingWriters(t)
+	r.step(Tick{r.now})
+	wantEqual(t, "writers that have just had a commit", len(r.l.pipeline.group.writers), 2)
+	r.step(writesOf(1, 1)).step(Tick{r.now + 2*maxWriterIdle})
+	if r.l.pipeline.group.writers[1] == nil {
+		t.Error("a session is forgotten while its write is not committed")
+	}
+}
+
+func TestGroupCommit_KeepsNothingForAMassExpiry(t *testing.T) {
+	r := lead(t, 1, history(5, 5))
+	closes := submit(100)
+	for i := range closes.Requests {
+		closes.Requests[i] = schema.Record{Op: wire.OpCloseSession, Session: wire.SessionID(i + 1)}
+	}
+	wantEqual(t, "writers", len(r.step(closes).l.pipeline.group.writers), 0)
+}
+
+// One commit answers two writes of session 2, which were not adjacent in the batch.
+func TestGroupCommit_CountsEachComingWriteOnce(t *testing.T) {
+	r := twoLoopingWriters(t)
+	r.step(writesOf(2, 1)).step(writesOf(1, 1)).step(writesOf(2, 1)).step(Flush{r.now})
+	r.step(Logged{r.l.LastProposed()}).step(Flush{r.now + slowDisk})
+	coming := 0
+	for _, w := range r.l.pipeline.group.answered {
+		coming += w.owed
+	}
+	wantEqual(t, "coming writes", coming, 3)
+}
+
+func TestGroupCommit_DoesNotWaitForAWriterWhosePausesVary(t *testing.T) {
+	for name, c := range map[string]struct {
+		pauses   [2]time.Duration // in turn
+		wantWait bool
+	}{
+		"steady":  {pauses: [2]time.Duration{slowDisk * 3 / 4, slowDisk * 3 / 4}, wantWait: true},
+		"varying": {pauses: [2]time.Duration{0, slowDisk * 3 / 2}},
+	} {
+		w := &writer{owed: 1}
+		for i := range 40 {
+			w.notePause(c.pauses[i%2])
+		}
+		g := groupCommit{answered: []*writer{w}, logWrite: stopwatch{mean: slowDisk}}
+		if waits := g.delay(1, w.pause) > 0; waits != c.wantWait {
+			t.Errorf("%s: a write waits for the writer that is due = %v, want %v", name, waits, c.wantWait)
+		}
+	}
+}
+
+func TestGroupCommit_ADistantQuorumDoesNotCountAsBusyCPUs(t *testing.T) {
+	const disk = 100 * time.Microsecond
+	g := groupCommit{logWrite: stopwatch{mean: disk}, commit: stopwatch{mean: 25 * time.Millisecond, floor: 20 * time.Millisecond}}
+	wantEqual(t, "cost of a batch", g.batchCost(), disk)
+}
+
+func TestGroupCommit_ReplacesATimerOnlyIfItIsLateOrHasExpired(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		now, delay time.Duration
+		wantTimer  bool
+	}{
+		"the same end":           {now: 1 * ms, delay: 4 * ms},
+		"a later end":            {now: 1 * ms, delay: 6 * ms},
+		"a slightly earlier end": {now: 1 * ms, delay: 4*ms - minBatchCost/2},
+		"a much earlier end":     {now: 1 * ms, delay: 1 * ms, wantTimer: true},
+		"the timer has expired":  {now: 5 * ms, delay: 1 * ms, wantTimer: true},
+	} {
+		var g groupCommit
+		g.needsTimer(5*ms, 0)
+		wantEqual(t, name, g.needsTimer(c.delay, c.now), c.wantTimer)
+	}
+}

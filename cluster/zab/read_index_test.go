@@ -181,3 +181,27 @@ func TestSync_CountsAnAcknowledgementForEarlierRoundsButNotForLaterOnes(t *testi
 	r.acknowledges(2, first).wantAnswered() // a copy may come late, on the link's second connection
 	r.acknowledges(4, second).wantAnswered("second")
 }
+
+func TestSync_ABurstSharesOneRound(t *testing.T) {
+	r := leaderOfFive(t).step(Sync{Token: "first"})
+	for range 3 {
+		wantEqual(t, "round before the flush", r.step(Sync{Token: "burst"}).asked(2), 0)
+	}
+	wantEqual(t, "round at the flush", r.step(Flush{}).asked(2), 2)
+	r.acknowledges(2, 2).wantAnswered("first", "burst", "burst", "burst")
+}
+
+func TestSync_DoesNotRepeatASkippedRoundThatAQuorumHasVerified(t *testing.T) {
+	r := leaderOfFive(t).step(LinkBacklog{Peer: 3, Delay: time.Second})
+	r.step(Sync{Token: "first"}).step(Sync{Token: "second"}).step(Flush{})
+	r.acknowledges(2, 2).wantAnswered("first", "second")
+	wantEqual(t, "round after the late acknowledgement", r.acknowledges(3, 1).asked(3), 0)
+	wantEqual(t, "round for the next sync", r.step(Sync{Token: "third"}).asked(3), 3)
+}
+
+func TestSync_DoesNotCountTheAcknowledgementOfAVoterThatIsStillJoining(t *testing.T) {
+	r := leaderOfFive(t).heard(3, info(3, history(5, 5)))
+	round := r.step(Sync{Token: "sync"}).startsRound()
+	r.acknowledges(3, round).wantAnswered()
+	r.acknowledges(2, round).wantAnswered("sync")
+}
