@@ -66,12 +66,16 @@ func withACLOfNewZnode(c *invocation, api client.API, path string, explicit []wi
 	if explicit != nil {
 		return create(explicit)
 	}
-	parent := path[:max(strings.LastIndexByte(path, '/'), 1)]
 	if c.State() != client.ConnectedReadOnly { // the previous command may have created or protected the parent through another server
 		if err := api.Sync(c.ctx, cmp.Or(strings.TrimSuffix(path, "/"), "/")); err != nil {
 			return err
 		}
 	}
+	if path == "/" && c.shell.chroot != "" { // the parent is outside the chroot
+		api = api.Absolute()
+		path = c.shell.chroot
+	}
+	parent := path[:max(strings.LastIndexByte(path, '/'), 1)]
 	return api.CreateInheriting(c.ctx, parent, client.Inheritance{}, create)
 }
 
