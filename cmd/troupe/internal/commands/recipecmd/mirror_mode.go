@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
+	"slices"
 	"strconv"
 )
 
@@ -31,7 +33,10 @@ func (m *fileMode) Set(text string) error {
 
 // hasCredentials reports whether the command has a password, a Kerberos login or a client certificate.
 func (f *connectFlags) hasCredentials() bool {
-	hasCertificate := f.target.TLS != nil && len(f.target.TLS("").Certificates) > 0
+	hasCertificate := f.target.TLS != nil && slices.ContainsFunc(f.target.Servers, func(server string) bool {
+		host, _, _ := net.SplitHostPort(server) // a context has a certificate only for its own hosts
+		return len(f.target.TLS(host).Certificates) > 0
+	})
 	return f.target.Login != nil || len(f.target.Auth) > 0 || hasCertificate
 }
 
