@@ -22,8 +22,8 @@ import (
 	"troupe/wire"
 )
 
-// fakeServer starts a fake admin server with the sample backup's data, and returns its configuration. If logged is
-// false, the server acts as if its WAL had been purged.
+// fakeServer starts a fake admin server with the sample backup's data and one session, and returns its configuration. If
+// logged is false, the server acts as if its WAL had been purged.
 func fakeServer(t *testing.T, logged bool) *config.Config {
 	t.Helper()
 	dir, m := sampleBackup(t)
@@ -32,7 +32,8 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := zookeeper.WriteSnapshot(&snapshot, &zookeeper.SnapshotContent{Zxid: r.Zxid, Nodes: r.Restorer.TreeAt(r.Zxid).All()}); err != nil {
+	content := &zookeeper.SnapshotContent{Zxid: r.Zxid, Sessions: map[wire.SessionID]int32{7: 30_000}, Nodes: r.Restorer.TreeAt(r.Zxid).All()}
+	if err := zookeeper.WriteSnapshot(&snapshot, content); err != nil {
 		t.Fatal(err)
 	}
 	f, err := os.Open(filepath.Join(dir, m.Logs[0].File))

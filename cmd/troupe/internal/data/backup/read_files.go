@@ -22,7 +22,7 @@ func (s *SnapshotFile) load(dir storage) (*znode.Restorer, error) {
 
 // scan calls do for each znode of a snapshot, in the order of the file.
 func (s *SnapshotFile) scan(dir storage, do func(path string, z *schema.Znode)) error {
-	return s.loadInto(dir, &snapshotScanner{do: do, session: func(wire.SessionID) {}})
+	return s.loadInto(dir, &snapshotScanner{do: do})
 }
 
 func (s *SnapshotFile) loadInto(dir storage, t zookeeper.Tree) error {
@@ -43,7 +43,7 @@ func (s *SnapshotFile) loadInto(dir storage, t zookeeper.Tree) error {
 type snapshotScanner struct {
 	zookeeper.Tree
 	do      func(path string, z *schema.Znode)
-	session func(wire.SessionID)
+	session func(wire.SessionID) // may be nil
 }
 
 // Insert implements zookeeper.Tree.
@@ -53,7 +53,11 @@ func (s *snapshotScanner) Insert(path string, z *schema.Znode) bool {
 }
 
 // OpenSession implements zookeeper.Tree.
-func (s *snapshotScanner) OpenSession(id wire.SessionID, _ int32) { s.session(id) }
+func (s *snapshotScanner) OpenSession(id wire.SessionID, _ int32) {
+	if s.session != nil {
+		s.session(id)
+	}
+}
 
 // forEachRecord calls the callback for every record of the log file after the given zxid. To stop early, the callback returns
 // errStopReading.

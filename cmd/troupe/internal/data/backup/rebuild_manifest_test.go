@@ -51,6 +51,21 @@ func TestRebuildManifest_LostOrDamagedManifestIsRestorableAndRewritten(t *testin
 	}
 }
 
+func TestRebuildManifest_ReadsSnapshotWithSessions(t *testing.T) {
+	dir, _ := sampleBackup(t)
+	taken, err := TakeBackup(t.Context(), fakeServer(t, true), Options{Destination: dir, ForceSnapshot: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Remove(filepath.Join(dir, manifestFile)), os.Remove(filepath.Join(dir, manifestCopyFile))); err != nil {
+		t.Fatal(err)
+	}
+	m, err := read(dirStorage(dir))
+	if err != nil || len(m.Snapshots) != 2 || m.Snapshots[1].Zxid != Zxid(taken.Zxid) {
+		t.Errorf("rebuilt manifest = %+v, %v; want a second snapshot, at zxid %v", m, err, taken.Zxid)
+	}
+}
+
 func TestRebuildManifest_OutdatedCopyGivesIdentityAndFilesGiveTheRest(t *testing.T) {
 	dir, m := manyLogs(t)
 	m.ClusterID = "production"
