@@ -39,6 +39,8 @@ func TestNearMiss_OfAKeyThatRestrictsAccessIsRefused(t *testing.T) {
 		"clientPortAdress=127.0.0.1":                             "clientPortAddress",
 		"zookeeper.sessionRequireClientSaslAuth=true":            mustSASLKey,
 		"admin.serverAdress=127.0.0.1":                           adminAddressKey,
+		"admin.probeOnly=true":                                   "admin.probesOnly",
+		"probesOnly=true":                                        "admin.probesOnly",
 		"metricsProvider.httpHots=127.0.0.1":                     "metricsProvider.httpHost",
 		"quorum.auth.enableSASL=true":                            "quorum.auth.enableSasl",
 		"config=x":                                               "",

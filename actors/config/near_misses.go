@@ -10,7 +10,8 @@ import (
 var restrictingKeys = slices.Concat(accessControlKeys, []string{
 	"clientPortAddress", "secureClientPort", "secureClientPortAddress", fourLetterWordsKey, jaasKey, "fips-mode",
 	"DigestAuthenticationProvider.enabled", "ensembleAuthName", "keeper.reconfigNeedsACL",
-	"admin.enableServer", adminAddressKey, superUsersOnlyKey, "admin.forceHttps", needCertKey, "admin.snapshot.enabled", "admin.restore.enabled",
+	"admin.enableServer", adminAddressKey, superUsersOnlyKey, "admin.probesOnly", "admin.forceHttps", needCertKey,
+	"admin.snapshot.enabled", "admin.restore.enabled",
 	exporterPrefix + "httpHost", exporterHTTPS, exporterCerts + "need.client.auth",
 	"quorumSecret", "quorumSecretFile", "sslQuorum", clientAuthKey, "ssl.enabledProtocols", "ssl.ciphersuites",
 	"ssl.trustStore.location", "ssl.crl", "ssl.ocsp", "ssl.hostnameVerification", "ssl.clientHostnameVerification",
