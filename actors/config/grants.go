@@ -17,6 +17,14 @@ const grantsKey = "authProvider.grants"
 // maxGrantsFileSize is enough for more than 100,000 grants.
 const maxGrantsFileSize = 16 << 20
 
+// wordsWithPaths show every team's paths to anybody.
+var wordsWithPaths = []string{"dump", "wchc", "wchp"}
+
+// GrantsDisableWord reports whether a four-letter word is off because of grants, whatever the whitelist says.
+func (c *Config) GrantsDisableWord(word string) bool {
+	return c.Grants != nil && slices.Contains(wordsWithPaths, word)
+}
+
 // CurrentGrants returns the most recently reloaded grants, or nil if the configuration has none.
 func (c *Config) CurrentGrants() *grants.Table { return c.WithCurrentCredentials().Grants }
 
@@ -44,6 +52,16 @@ func (p *parser) checkGrants() {
 	}
 	p.cfg.Grants = grants.NewTable(all)
 	p.warnOfUnusableGrants(e, all)
+	p.warnOfDisabledWords()
+}
+
+// warnOfDisabledWords explains a refusal that would otherwise blame the whitelist, in ZooKeeper's words.
+func (p *parser) warnOfDisabledWords() {
+	listed := slices.DeleteFunc(slices.Clone(wordsWithPaths), func(word string) bool { return !p.cfg.FourLetterWords[word] })
+	if len(listed) > 0 {
+		p.warn(p.entries[fourLetterWordsKey], "with "+grantsKey+", the words that show paths are refused in spite of this whitelist: "+
+			strings.Join(listed, ", "))
+	}
 }
 
 func readGrants(path string) ([]grants.Grant, error) {

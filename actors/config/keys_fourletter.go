@@ -67,6 +67,10 @@ func (p *parser) checkWordRedaction() {
 		p.cfg.Admin.RedactsWords = true
 		delete(p.cfg.FourLetterWords, "cons") // little would be left of these
 		delete(p.cfg.FourLetterWords, "envi")
+		if isSet {
+			p.warn(whitelist, "because clients must authenticate, these words show no paths, session ids, addresses or directories, "+
+				"and cons and envi are refused; to show everything, remove the prefix")
+		}
 	}
 }
 

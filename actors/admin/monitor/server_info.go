@@ -3,7 +3,6 @@ package monitor
 import (
 	"cmp"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -133,12 +132,9 @@ func (f *ServerInfo) DeniedByKeeperAllowList(word string) bool {
 	return f.Config.KeeperDeniesCommand(word)
 }
 
-// wordsWithPaths show every team's paths to anybody, so they are off with grants.
-var wordsWithPaths = []string{"dump", "wchc", "wchp"}
-
 // IsWhitelisted reports whether a four-letter word is whitelisted.
 func (f *ServerInfo) IsWhitelisted(word string) bool {
-	if f.Config.Grants != nil && slices.Contains(wordsWithPaths, word) {
+	if f.Config.GrantsDisableWord(word) {
 		return false
 	}
 	if changed := f.reloadedWhitelist.Load(); changed != nil {
