@@ -120,16 +120,20 @@ func missingVolume(entries []entry, mounts []proc.Mount, dir string) string {
 // families begin the names of file systems whose mounts have the listed type. Others have aliases, or a helper such as FUSE.
 var families = []string{"ext", "xfs", "btrfs", "nfs"}
 
+func mayBeMountedAs(listed, mounted string) bool {
+	return !slices.ContainsFunc(families, func(family string) bool {
+		return strings.HasPrefix(listed, family) && !strings.HasPrefix(mounted, family)
+	})
+}
+
 // isShownBy reports whether a mount at the entry's point is the entry's volume. Devices are not compared: their names
 // change, and a snapshot of a disk has its UUID.
 func (e entry) isShownBy(m proc.Mount, mounts []proc.Mount) bool {
-	isOtherType := slices.ContainsFunc(families, func(family string) bool {
-		return strings.HasPrefix(e.Type, family) && !strings.HasPrefix(m.Type, family)
-	})
+	hasListedType := slices.ContainsFunc(strings.Split(e.Type, ","), func(listed string) bool { return mayBeMountedAs(listed, m.Type) })
 	switch {
 	case m.Type == "autofs": // an access mounts the volume, or fails
 		return true
-	case isOtherType && !slices.Contains(e.Options, "bind") && !slices.Contains(e.Options, "rbind"):
+	case !hasListedType && !slices.Contains(e.Options, "bind") && !slices.Contains(e.Options, "rbind"):
 		return false
 	}
 	return !isBoundOntoItself(m, mounts) || e.namesSubvolumeOf(m)
