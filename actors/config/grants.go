@@ -95,7 +95,10 @@ func (p *parser) warnOfUnusableGrants(e entry, all []grants.Grant) {
 	if all[i].Identity.Scheme == "x509" {
 		why = "the server has no TLS port for clients"
 	}
-	name, _, _ := strings.Cut(all[i].Identity.ID, ":") // what follows may be a password, from a copied --auth
+	name, _, hasSuffix := strings.Cut(all[i].Identity.ID, ":") // what follows may be a password, from a copied --auth
+	if hasSuffix && all[i].Identity.Scheme == "sasl" {
+		why = "the name is followed by a colon, but a grant has neither a password nor an ACL's permissions"
+	}
 	p.warn(e, fmt.Sprintf("no client can use the grant of %s to %s:%s: %s",
 		properties.TruncateAndEscape(all[i].Path), all[i].Identity.Scheme, properties.TruncateAndEscape(name), why))
 }

@@ -1,6 +1,9 @@
 package config
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"troupe/actors/security/grants"
@@ -25,6 +28,26 @@ func TestComparableCredentials_DifferOnlyIfTheGrantsDo(t *testing.T) {
 	} {
 		if got := withGrants(text).ComparableCredentials()["grants"] == running.ComparableCredentials()["grants"]; got != wantEqual {
 			t.Errorf("%q compares as equal: %v, want %v", text, got, wantEqual)
+		}
+	}
+}
+
+func TestGrants_WarningNamesWhyAnIdentityIsUnusable(t *testing.T) {
+	jaas, file := filepath.Join(t.TempDir(), "jaas.conf"), filepath.Join(t.TempDir(), "grants")
+	if err := os.WriteFile(jaas, []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="pw"; };`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for identity, want := range map[string]string{
+		"sasl:ap":        "no such user",
+		"sasl:app:cdrwa": "followed by a colon",
+		"x509:CN=app":    "no TLS port",
+	} {
+		if err := os.WriteFile(file, []byte("/app rw "+identity+"\nend\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, warnings, err := Load(writeAccessConfig(t, "clientPort=2181 "+jaasKey+"="+jaas+" "+grantsKey+"="+file))
+		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].Reason, want) || strings.Contains(warnings[0].Reason, "cdrwa") {
+			t.Errorf("%s: got %v, %v; want a warning with %q, and without what may be a password", identity, warnings, err, want)
 		}
 	}
 }
