@@ -45,6 +45,22 @@ func TestConsole_ClaimsNothingAboutMembersDuringAnOutage(t *testing.T) {
 	b.expectNoContradiction()
 }
 
+// Under admin.probesOnly, another machine gets the health only while it is logged in.
+func TestConsole_ClaimsNoHealthWhileTheReportIsDenied(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	s := start(t, 1, nil)[0]
+	b := browse(t, "en")
+	b.open(s.commands + "/console/")
+	b.run(`{ const real = fetch; window.fetch = (url, ...rest) => (window.fault && url === '../health' ? fault() : real(url, ...rest)); }`)
+	const denied = `async () => Response.json({ error: 'Not authorized', reason: 'login' }, { status: 401 })`
+	for status, before := range map[string]string{"healthy": "null", "unreachable": "() => Promise.reject(new TypeError())"} {
+		b.run("void (window.fault = " + before + ")")
+		b.awaitElement("#badge." + status)
+		b.run("void (window.fault = " + denied + ")")
+		b.await("['badge', 'health'].map((id) => document.getElementById(id)).every((e) => !e.className && !e.textContent.trim())")
+	}
+}
+
 // watchForContradictions checks the page after each of its changes.
 func (b *browser) watchForContradictions() {
 	b.run(`window.contradictions = new Set();

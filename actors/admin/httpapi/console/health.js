@@ -3,14 +3,14 @@ import { patch, setText } from './dom.js';
 import { setServerState } from './feed.js';
 import { messageItems } from './messages.js';
 import { byID, element, number, say, setStandalone } from './page.js';
-import { Refused, request } from './requests.js';
+import { isDenied, Refused, request } from './requests.js';
 
 const every = 2000; // milliseconds between two updates of the header
 const answerTimeout = 2000; // milliseconds without an answer after which the last health is no longer shown
 const signs = { healthy: '✓', degraded: '⚠', unavailable: '✗', unreachable: '✗' };
 
 // health is the one report from which the header and all pages are drawn, so that they agree. It is null while this server
-// does not answer, and undefined at first. healthReports emits "change" after each update.
+// does not answer, and undefined at first and while it is denied. healthReports emits "change" after each update.
 export let health;
 export const healthReports = new EventTarget();
 
@@ -80,6 +80,18 @@ function setHealth(h) {
   healthReports.dispatchEvent(new Event('change'));
 }
 
+// forgetHealth removes the last report. Under admin.probesOnly, no other follows until the next login.
+function forgetHealth() {
+  if (health === undefined) return;
+  health = undefined;
+  for (const id of ['badge', 'health']) byID(id).className = '';
+  for (const id of ['badge', 'health-title', 'health-summary']) setText(byID(id), '');
+  patch(byID('health-problems'), []);
+  drawOutage(null);
+  setServerState({ isSilent: false, hasLeader: true });
+  healthReports.dispatchEvent(new Event('change'));
+}
+
 let timer = 0;
 let isAsking = false;
 
@@ -92,6 +104,7 @@ export async function followHealth() {
     setHealth(await noteIfOverdue(request('../health'), () => setHealth(null)));
   } catch (e) {
     if (!(e instanceof Refused && e.reason === 'login')) setHealth(null);
+    else if (isDenied(e)) forgetHealth();
   }
   isAsking = false;
   timer = setTimeout(followHealth, every);
