@@ -62,7 +62,7 @@ func checkMounted(path, processDir string, dirs []string) error {
 			}
 		case point != "":
 			return fmt.Errorf("the volume at %s is not mounted, although %s lists it, so %s would be on the wrong disk: mount the volume. "+
-				"If it is permanently gone, remove its line from that file", point, Path, dir)
+				"If it is mounted, correct the type or subvolume in its line. If it is permanently gone, remove that line", point, Path, dir)
 		}
 	}
 	if len(empty) > 0 {
