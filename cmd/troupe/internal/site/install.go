@@ -102,7 +102,7 @@ func (d *Deployment) activate(ctx context.Context, v *server) error {
 	case !v.isRunning && d.options.Start:
 		return d.start(ctx, v)
 	case !v.isRunning:
-		return d.printf("%s: is stopped, and stays so: 'troupe deploy --start %[1]s' starts it while the others serve", v.Host)
+		return d.printf("%s: is stopped, and was not started: 'troupe deploy --start %[1]s' starts it while the others serve", v.Host)
 	case key != "":
 		return output.Errorf(output.PreconditionFailed, "it runs with another %s, so it was not restarted: see '%s'", key, procedure)
 	case settings == "":
