@@ -33,6 +33,10 @@ var unavailable error
 
 func TestMain(m *testing.M) {
 	if servertest.LongTestsEnabled() {
+		if err := servertest.DownloadModules(releaseThatStoresWildcards); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
 		inside, status, err := lan.Private()
 		if err == nil && !inside {
 			os.Exit(status)

@@ -18,7 +18,7 @@ const PreviousRelease = "3c733169"
 // TROUPE_RELEASES=all, because each takes a build.
 func ReleasedSource(t testing.TB, commit string) string {
 	t.Helper()
-	if commit != PreviousRelease && os.Getenv("TROUPE_RELEASES") != "all" {
+	if !isSelected(commit) {
 		t.Skipf("needs the old release %s: set TROUPE_RELEASES=all", commit)
 	}
 	missing := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run()
@@ -41,6 +41,32 @@ func ReleasedSource(t testing.TB, commit string) string {
 		}
 		return dir, run(exec.CommandContext(ctx, "tar", "-xf", packed, "-C", dir))
 	})
+}
+
+func isSelected(commit string) bool {
+	return commit == PreviousRelease || os.Getenv("TROUPE_RELEASES") == "all"
+}
+
+// DownloadModules fills the module cache for TroupeBinary and for one ReleasedBinary, before the tests enter a private network.
+func DownloadModules(commit string) error {
+	if err := run(exec.Command("go", "mod", "download")); err != nil || !isSelected(commit) {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "troupe-modules-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	for _, name := range []string{"go.mod", "go.sum"} {
+		content, err := exec.Command("git", "show", commit+":"+name).Output()
+		if err != nil {
+			return fmt.Errorf("read %s of %s: %w", name, commit, err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			return err
+		}
+	}
+	return run(exec.Command("go", "-C", dir, "mod", "download"))
 }
 
 // ReleasedBinary returns the path of an earlier release's binary, by commit. See ReleasedSource for a missing commit.
