@@ -34,7 +34,8 @@ func startFakeKeeper(t *testing.T) string {
 // expected one.
 func migrate(t *testing.T, from, to string, succeeds bool, want string, flags ...string) error {
 	t.Helper()
-	out, err := exec.CommandContext(wait.Context(t), servertest.TroupeBinary(t),
+	binary := servertest.TroupeBinary(t) // built before the deadline starts
+	out, err := exec.CommandContext(wait.Context(t), binary,
 		append([]string{"migrate", "--from", from, "--to", to}, flags...)...).CombinedOutput()
 	if (err == nil) != succeeds || !strings.Contains(string(out), want) {
 		return fmt.Errorf("migrate %q: %v: %s\nwant %q, success %v", flags, err, out, want, succeeds)

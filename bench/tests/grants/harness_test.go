@@ -130,7 +130,8 @@ func configOf(s *servers.Server) string { return filepath.Join(s.Dir, "zoo.cfg")
 // troupe runs a command, and returns all that it prints.
 func troupe(t *testing.T, args ...string) (printed string, err error) {
 	t.Helper()
-	cmd := exec.CommandContext(wait.Context(t), servertest.TroupeBinary(t), args...)
+	binary := servertest.TroupeBinary(t) // built before the deadline starts
+	cmd := exec.CommandContext(wait.Context(t), binary, args...)
 	cmd.Dir = t.TempDir()
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -30,7 +30,8 @@ const contendersEach = 3
 // checkRecognition compares the holders that Troupe names with those that the library reports, in lines "holds PATH
 // SESSION". The console shows the same reply as sessions --owner-of reads.
 func checkRecognition(t *testing.T, recipes, holders int, contend func(server string) *logtest.Buffer) (server string) {
-	s, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: servertest.TroupeBinary(t)})
+	binary := servertest.TroupeBinary(t) // built before the deadline starts
+	s, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: binary})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Kill()) })
 	printed := contend(s.Addr)

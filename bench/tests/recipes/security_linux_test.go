@@ -20,7 +20,8 @@ func TestCommands_WorkWithTLSAuthenticationAndChroot(t *testing.T) {
 	certtest.Write(t, dir, map[string][]byte{"server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	ports, err := servers.ReserveFreePorts(1)
 	require.NoError(t, err)
-	server, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(),
+	binary := servertest.TroupeBinary(t) // built before the deadline starts
+	server, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Binary: binary, Dir: t.TempDir(),
 		Config: []string{fmt.Sprint("secureClientPort=", ports[0]), "secureClientPortAddress=127.0.0.1", "ssl.clientAuth=none",
 			"ssl.keyStore.location=" + filepath.Join(dir, "server.pem")}})
 	require.NoError(t, err)

@@ -104,7 +104,8 @@ func TestStart_RefusesToImportWhileZooKeeperRunsOnAnotherPort(t *testing.T) {
 	s.put("/early")
 	cfg := filepath.Join(t.TempDir(), "zoo.cfg")
 	require.NoError(t, os.WriteFile(cfg, []byte("dataDir="+s.dir+"/data\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n"), 0o644))
-	out, err := exec.CommandContext(wait.WithTimeout(t, waitTimeout), servertest.TroupeBinary(t), "server", cfg).CombinedOutput()
+	binary := servertest.TroupeBinary(t) // built before the deadline starts
+	out, err := exec.CommandContext(wait.WithTimeout(t, waitTimeout), binary, "server", cfg).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "ZooKeeper still runs") {
 		t.Fatalf("the server has ended with %v, want a refusal:\n%s", err, out)
 	}

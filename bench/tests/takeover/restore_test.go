@@ -22,7 +22,8 @@ import (
 // command runs a command of Troupe with a server's zoo.cfg.
 func (c *cluster) command(server int, args ...string) (string, error) {
 	args = append(args, filepath.Join(c.sites[server].dir, "zoo.cfg"))
-	out, err := exec.CommandContext(wait.WithTimeout(c.T, waitTimeout), servertest.TroupeBinary(c.T), args...).CombinedOutput()
+	binary := servertest.TroupeBinary(c.T) // built before the deadline starts
+	out, err := exec.CommandContext(wait.WithTimeout(c.T, waitTimeout), binary, args...).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%v: %w: %s", args, err, out)
 	}
