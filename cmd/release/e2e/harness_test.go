@@ -312,8 +312,12 @@ spec:
   volumes: [{name: tls, secret: {secretName: zk-tls, optional: true}}]
 `, *image, command))
 	n.kubectl("wait", "--for=condition=Ready", "pod/writer", "--timeout="+timeout.String())
-	n.kubectl("cp", *writerPath, "writer:/tmp/writer")
-	n.exec("writer", "touch", "/tmp/start")
+	program, err := os.ReadFile(*writerPath)
+	if err != nil {
+		n.Fatal(err)
+	}
+	// kubectl cp first probes whether the target is a directory, and hangs if a busy node loses that probe's exit status.
+	n.must(n.try(program, "kubectl", "exec", "-i", "writer", "--", "bash", "-c", "cat >/tmp/writer && chmod +x /tmp/writer && touch /tmp/start"))
 }
 
 // checkWrites fails the test unless the writing client can write now, and each named pod has every acknowledged write.
@@ -323,7 +327,9 @@ func (n *namespace) checkWrites(pods ...string) {
 	for _, ip := range strings.Fields(n.kubectl(slices.Concat([]string{"get", "pods", "--no-headers", "-o", "custom-columns=IP:.status.podIP"}, pods)...)) {
 		command = append(command, fmt.Sprintf("%s:%d", ip, n.port))
 	}
-	n.step(strings.TrimSpace(n.exec("writer", command...)))
+	report := n.exec("writer", command...)
+	n.contains("the writer's report", report, fmt.Sprintf(" acknowledged writes on %d servers;", len(pods)))
+	n.step(strings.TrimSpace(report))
 }
 
 func podNames(replicas int) (names []string) {
