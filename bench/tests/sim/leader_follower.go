@@ -31,6 +31,16 @@ func (n *node) diskState() zab.DiskState {
 		CountsByFile: n.tree != nil && n.servers().CountsByFile()}
 }
 
+// startElector begins an election. A slow elector may still end the previous one, and then reports that one's id.
+func (n *node) startElector(id uint64, e election.StartElection) {
+	if n.isStuck(electorPart, func() { n.startElector(id, e) }) {
+		n.tracef("has an elector that is behind")
+		return
+	}
+	n.lastElectionID = id
+	n.stepElector(e)
+}
+
 // stepElector gives the elector an event, and performs its effects.
 func (n *node) stepElector(e election.Event) {
 	if n.isStuck(electorPart, func() { n.stepElector(e) }) {

@@ -58,7 +58,7 @@ type node struct {
 	streams              map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine              *lifecycle.Machine
 	started              bool                // the server's state machine has been started
-	lastElectionID       uint64              // id of the latest election that the server has started
+	lastElectionID       uint64              // id of the latest election that the elector has started
 	servingPosition      peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch
 	syncAttempts         zab.SyncAttempts

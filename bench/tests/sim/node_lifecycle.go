@@ -50,7 +50,6 @@ func (n *node) ResetEpochs() { n.disk.makeDurable(&diskOp{kind: diskResetEpochs}
 func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
-	n.lastElectionID = f.ElectionID
 	if n.progress.Phase == peermsg.MigrationHandedOver {
 		n.stepElector(election.TookOver{})
 	}
@@ -60,7 +59,7 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	if r := n.w.o.Recovery; r != nil && r.ElectsByQuorum {
 		e.Stored.RecoveryIsPending = false
 	}
-	n.stepElector(e)
+	n.startElector(f.ElectionID, e)
 }
 
 // ReloadDiskState implements lifecycle.Host.

@@ -125,3 +125,13 @@ func TestChecks_ScenariosProvideWhatTheyAssume(t *testing.T) {
 		}
 	}
 }
+
+// The simulator gave the result of an earlier election the id of the next, so that a server began a second role.
+func TestSim_SlowElectorEndsAnEarlierElection(t *testing.T) {
+	runUntilReached(t, Options{Seed: 995682138, Scenario: SelfManagedScaling}, "has an elector that is behind")
+}
+
+// A heartbeat overtook the leader's Leave, so that an observer's clients began their wait a second time.
+func TestSim_CutOffLeaderStepsDownJustBeforeAHeartbeat(t *testing.T) {
+	runUntilReached(t, Options{Seed: 995682150, Scenario: Silences}, "before the end of its cut-off")
+}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -27,6 +28,7 @@ type streamEnd struct {
 	tracker        silence.Tracker
 	heartbeats     []silence.Heartbeat // on their way to this side
 	received       uint64
+	cutOffUntil    time.Duration // see reportsCutOff
 	isSilent       bool
 	backoffs       int  // retransmissions to this side that are not due yet
 	isClosedByPeer bool // this side learns of that once packets reach it
@@ -118,6 +120,23 @@ func (s *stream) sendHeartbeat(from int, wantsReply bool) {
 	s.takeHeartbeats(1 - from)
 }
 
+// reportsCutOff keeps the end of a cut-off behind the messages that were sent before it, as a real link does. Otherwise a leader
+// that steps down would seem to have its quorum back until its Leave arrives.
+func (s *stream) reportsCutOff(side int, h silence.Heartbeat) bool {
+	const notEnded = time.Duration(math.MaxInt64)
+	end := &s.ends[side]
+	now := s.pair.w.now
+	if h.IsCutOff {
+		end.cutOffUntil = notEnded
+	} else if end.cutOffUntil == notEnded {
+		end.cutOffUntil = s.pair.lastDeliveryAt[side]
+		if now < end.cutOffUntil && s.pair.nodes[1-side].leader == nil {
+			s.pair.nodes[side].tracef("gets the messages of %d before the end of its cut-off", s.ids[1-side])
+		}
+	}
+	return now < end.cutOffUntil
+}
+
 // takeHeartbeats lets one side handle the heartbeats that it can receive now.
 func (s *stream) takeHeartbeats(side int) {
 	n := s.pair.nodes[side]
@@ -128,6 +147,7 @@ func (s *stream) takeHeartbeats(side int) {
 	wantsReply := false
 	for _, h := range end.heartbeats {
 		end.received++
+		h.IsCutOff = s.reportsCutOff(side, h)
 		end.tracker.OnHeartbeat(h)
 		wantsReply = wantsReply || h.WantsReply
 	}
