@@ -15,7 +15,7 @@ func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, Slow
 
 // The leader proposes a value of 1 MB just before it steps down, and its Leave must not wait behind that.
 func TestSim_SlowLeaderProposesALargeWriteAtItsEnd(t *testing.T) {
-	runUntilReached(t, Options{Seed: 3, Scenario: SlowLinks}, "before that shows a delay")
+	runUntilReached(t, Options{Seed: 90, Scenario: SlowLinks}, "before that shows a delay")
 }
 
 func TestSim_LeaderStaysAndUsesTheBandwidthOfEqualLinks(t *testing.T) { runScenario(t, EqualLinks, 20) }
