@@ -34,7 +34,6 @@ func (n *node) diskState() zab.DiskState {
 // startElector begins an election. A slow elector may still end the previous one, and then reports that one's id.
 func (n *node) startElector(id uint64, e election.StartElection) {
 	if n.isStuck(electorPart, func() { n.startElector(id, e) }) {
-		n.tracef("has an elector that is behind")
 		return
 	}
 	n.lastElectionID = id
@@ -56,6 +55,9 @@ func (n *node) stepElector(e election.Event) {
 			n.after(n.w.o.PlantedBug.bootstrapWait(), func() { n.stepElector(election.TimerExpired(f)) })
 		case election.Elected:
 			id := n.lastElectionID
+			if id != n.wantedElectionID {
+				n.tracef("ends an earlier election")
+			}
 			n.deliverFromElector(func() { n.performNodeEffects(n.machine.Elected(id, f.Leader, f.Absent...)) })
 		case election.Waiting:
 			n.machine.OnWaiting(f)

@@ -58,6 +58,7 @@ type node struct {
 	streams              map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine              *lifecycle.Machine
 	started              bool                // the server's state machine has been started
+	wantedElectionID     uint64              // id of the latest election that the server has asked for
 	lastElectionID       uint64              // id of the latest election that the elector has started
 	servingPosition      peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch

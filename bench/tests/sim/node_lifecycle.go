@@ -59,6 +59,7 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	if r := n.w.o.Recovery; r != nil && r.ElectsByQuorum {
 		e.Stored.RecoveryIsPending = false
 	}
+	n.wantedElectionID = f.ElectionID
 	n.startElector(f.ElectionID, e)
 }
 

@@ -126,12 +126,12 @@ func TestChecks_ScenariosProvideWhatTheyAssume(t *testing.T) {
 	}
 }
 
-// The simulator gave the result of an earlier election the id of the next, so that a server began a second role.
+// With the id of the next election, the result of the earlier one would make the server begin a second role.
 func TestSim_SlowElectorEndsAnEarlierElection(t *testing.T) {
-	runUntilReached(t, Options{Seed: 995682138, Scenario: SelfManagedScaling}, "has an elector that is behind")
+	runUntilReached(t, Options{Seed: 995682138, Scenario: SelfManagedScaling}, "ends an earlier election")
 }
 
-// A heartbeat overtook the leader's Leave, so that an observer's clients began their wait a second time.
+// If the heartbeat overtook the leader's Leave, an observer's clients would begin their wait a second time.
 func TestSim_CutOffLeaderStepsDownJustBeforeAHeartbeat(t *testing.T) {
 	runUntilReached(t, Options{Seed: 995682150, Scenario: Silences}, "before the end of its cut-off")
 }
