@@ -26,6 +26,14 @@ func TestTracker_ReconnectsBeforeTheTimeoutAndThenEverLessOften(t *testing.T) {
 	}
 }
 
+func TestTracker_DoesNotReconnectToAReplacedProcess(t *testing.T) {
+	tracker := NewTracker(defaults, 0)
+	tracker.OnReplaced(time.Second)
+	if tracker.OnTick(2*time.Second, false, false).Reconnect {
+		t.Error("the tracker asks for a new connection to a process that does not know the link")
+	}
+}
+
 func TestTracker_ForgetsAnOutageOnceTheLinkIsHeard(t *testing.T) {
 	tracker := NewTracker(defaults, 0)
 	for range 4 {

@@ -30,6 +30,7 @@ func TestLeader_ProbesOnlyIfEveryQuorumFailsToSync(t *testing.T) {
 		"none has failed":       {prepare: func(*leaderFixture) {}},
 		"one has failed":        {prepare: func(r *leaderFixture) { r.beginSyncs(stuck, 2) }},
 		"one has made progress": {prepare: func(r *leaderFixture) { r.beginSyncs(stuck, 2).beginSyncs(history(2, 1), 3) }},
+		"one is back with more": {prepare: func(r *leaderFixture) { r.beginSyncs(stuck, both...).heard(3, info(3, history(2, 1))) }},
 		"one has succeeded":     {prepare: func(r *leaderFixture) { r.beginSyncs(stuck, both...).follow(3, stuck) }},
 		"one is down":           {prepare: func(r *leaderFixture) { r.beginSyncs(stuck, both...).step(PeerDisconnected{3}) }},
 	} {
@@ -62,7 +63,7 @@ func TestLeader_ThatCannotSyncStepsDownOnlyIfTheOthersReachEachOther(t *testing.
 			case 's':
 				r.beginSyncs(history(1, 1), 2, 3)
 			case 'e':
-				p.SyncAttempts = r.l.RetainedState().SyncAttempts
+				p.RestoreRetainedState(r.l.RetainedState())
 				r = lead(t, 3, p)
 			case 'o':
 				r.follow(2, history(1, 1))

@@ -140,6 +140,22 @@ func TestGroupCommit_AWaitEnds(t *testing.T) {
 	}
 }
 
+func TestGroupCommit_WaitsAgainAfterAFullBatch(t *testing.T) {
+	r := twoLoopingWriters(t)
+	large := writesOf(1, 1)
+	large.Requests[0].Body = make([]byte, fullBatchBytes)
+	large.Requests = append(large.Requests, writesOf(2, 1).Requests...)
+	if !r.sendsAfter(large) {
+		t.Fatal("a full batch waits")
+	}
+	r.now += slowDisk
+	r.step(Logged{r.l.LastProposed()}).step(Flush{r.now})
+	r.now += quickPause
+	if r.sendsAfter(writesOf(1, 1)) {
+		t.Error("the first writer has not waited for the second")
+	}
+}
+
 // Without a timer, the write would wait for the next tick.
 func TestGroupCommit_WaitsOnlyOnceForAWriterThatHasStopped(t *testing.T) {
 	r := twoLoopingWriters(t)

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"math/rand"
 	"path"
+	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -312,5 +314,42 @@ func TestFill_StoresNoDeletedEntries(t *testing.T) {
 	nodes, sessions, _ := disktest.Load(t, mustOpenState(t, "state", o))
 	if !maps.Equal(nodes, map[string]string{"/kept": "x"}) || len(sessions) > 0 {
 		t.Errorf("znodes = %v, sessions = %v; want only /kept", nodes, sessions)
+	}
+}
+
+// A restarted server limits its pinned log by the size of the data before it has written a checkpoint.
+func TestSnapshot_LoadMeasuresTheData(t *testing.T) {
+	dir := t.TempDir()
+	s := mustOpenState(t, dir, ldb.Options{})
+	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/a", Value: make([]byte, 5000)}),
+		Sessions: []SessionValue{{5, make([]byte, 1000)}}})
+	s.Close()
+	s = mustOpenState(t, dir, ldb.Options{})
+	disktest.Load(t, s)
+	if got := s.LiveBytes(); got < 6000 || got > 6020 {
+		t.Errorf("LiveBytes = %d, want the 6,000 bytes of the values, and their keys", got)
+	}
+}
+
+func TestSnapshot_CloseInterruptsLoad(t *testing.T) {
+	s := mustOpenState(t, t.TempDir(), ldb.Options{})
+	var list []disktest.Node
+	for i := range 4 * closedEvery {
+		list = append(list, disktest.Node{Path: fmt.Sprintf("/%04d", i), Value: []byte{}})
+	}
+	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(list...)})
+	closed := make(chan error, 1)
+	beginClosing := sync.OnceFunc(func() {
+		go func() { closed <- s.Close() }()
+		for !s.db.IsClosed() {
+			runtime.Gosched()
+		}
+	})
+	if err := s.Load(func(string, []byte) error { beginClosing(); return nil }, nil); !errors.Is(err, diskerr.ErrClosed) {
+		t.Errorf("Load: %v, want ErrClosed", err)
+	}
+	beginClosing()
+	if err := <-closed; err != nil {
+		t.Error(err)
 	}
 }
