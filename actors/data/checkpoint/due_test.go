@@ -82,8 +82,9 @@ func TestDirtyStats_MatchTheSnapshot(t *testing.T) {
 			apply(&wire.SetData{Path: "/00", Data: make([]byte, 100*i), Version: -1})
 		}
 		apply(&wire.Delete{Path: fmt.Sprintf("/%d5", round), Version: -1})
+		apply(&wire.CreateSession{Timeout: 4000})
 		got := tree.DirtyStats()
-		want := znode.DirtyStats{Changes: 11*2 + 10, ChangedBytes: 10*50 + 4500, CreatedOrDeleted: 11} // a parent changes, too
+		want := znode.DirtyStats{Changes: 11*2 + 10, ChangedBytes: 10*50 + 4500, CreatedOrDeleted: 11, Sessions: 1} // a parent changes, too
 		tree.BeginSnapshot()
 		for path, z := range tree.ContinueSnapshot(100).Nodes {
 			want.Nodes++
