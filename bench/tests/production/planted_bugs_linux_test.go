@@ -16,6 +16,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/testcache"
+	"troupe/bench/tests/servertest"
 )
 
 var runPlanted = flag.Bool("planted", false, "check that bench/cmd/chaos finds the planted bugs")
@@ -35,7 +36,7 @@ var plantedBugs = []struct{ check, faults, file, before, code string }{
 	// A server takes its files for damaged after a checkpoint.
 	{"no-alarm", "bulk-load", "actors/ensemble/logreplay/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
 	// The suggested undo names a file that does not exist.
-	{"advice", "undo-deletion", "cmd/troupe/internal/commands/znodecmd/log.go", "h.UndoHint.Command = ", `server += ".old"`},
+	{"advice", "undo-deletion", "cmd/troupe/internal/commands/znodecmd/log.go", `return fmt.Sprintf("troupe restore%s`, `server += ".old"`},
 	// A server forgets the watches that a client restores.
 	{"libraries", "kill-all", "actors/data/tree/responder/watch_events.go", "nt.restoreWatches(cn, q.Data,", "q.Data = nil"},
 	// A periodic task leaks goroutines.
@@ -73,10 +74,10 @@ var plantedWriteBugs = []struct {
 var anotherDisk = patch{file: "bench/chaos/disk_faults.go", before: "if err := s.WipeCorrupted(v); err != nil {",
 	code: "for _, other := range followers(s) { if s.damaged[v] { v = other } }"}
 
-// plantBugs writes patched copies of the files, and returns the flag with which the go command uses them.
-func plantBugs(t *testing.T) string {
+// plantBugs returns the patched sources, by path.
+func plantBugs(t *testing.T) map[string]string {
 	t.Helper()
-	sources := make(map[string]string) // by path
+	sources := make(map[string]string)
 	plant := func(name string, p patch) {
 		path, err := filepath.Abs(filepath.Join("../../..", p.file))
 		require.NoError(t, err)
@@ -100,6 +101,12 @@ func plantBugs(t *testing.T) string {
 		}
 	}
 	plant("another-disk", anotherDisk)
+	return sources
+}
+
+// overlayFlag writes the sources to temporary files, and returns the flag with which the go command uses them.
+func overlayFlag(t *testing.T, sources map[string]string) string {
+	t.Helper()
 	dir := t.TempDir()
 	replace := make(map[string]string)
 	for path, source := range sources {
@@ -112,7 +119,16 @@ func plantBugs(t *testing.T) string {
 	return "-overlay=" + filepath.Join(dir, "overlay.json")
 }
 
-func TestPlantedBugs_FitTheSource(t *testing.T) { plantBugs(t) }
+// Each file is compiled without the others' patches, so that the packages that it imports come from the build cache.
+func TestPlantedBugs_FitTheSource(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	for path, source := range plantBugs(t) {
+		overlay := overlayFlag(t, map[string]string{path: source})
+		if out, err := exec.CommandContext(t.Context(), "go", "build", overlay, filepath.Dir(path)).CombinedOutput(); err != nil {
+			t.Errorf("a bug in %s does not compile: %v\n%s", path, err, out)
+		}
+	}
+}
 
 func TestChaos_FindsPlantedBugs(t *testing.T) {
 	if !*runPlanted {
@@ -121,7 +137,7 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 	require.NoError(t, testcache.Disable())
 	programs := t.TempDir()
 	binary, tool := filepath.Join(programs, "troupe"), filepath.Join(programs, "chaos")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", programs, "troupe/cmd/troupe", "troupe/bench/cmd/chaos").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", overlayFlag(t, plantBugs(t)), "-o", programs, "troupe/cmd/troupe", "troupe/bench/cmd/chaos").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	t.Run("no violation after two damaged disks in a self-managed ensemble", func(t *testing.T) {
