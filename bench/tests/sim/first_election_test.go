@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"iter"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -258,20 +261,28 @@ func TestFirstElection(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			seed, runs, failures := -1, 0, 0
-			for c := range group.cases {
-				seed++
-				if only != seed && (only >= 0 || seed%stride != first%stride) {
-					continue
-				}
-				runs++
-				if err := c.run(seed, &sets[c.provenance], NoPlantedBug, trace); err != nil {
-					if failures++; failures <= 40 {
-						t.Errorf("TROUPE_SIM_SEED=%d: %v: %v", seed, c, err)
+			var runs, failures atomic.Int64
+			// One group has most of the cases, so each group is divided among the CPUs.
+			var workers sync.WaitGroup
+			shards := runtime.GOMAXPROCS(0)
+			for shard := range shards {
+				workers.Go(func() {
+					seed := -1
+					for c := range group.cases {
+						seed++
+						isSelected := only == seed || only < 0 && seed%stride == first%stride
+						if !isSelected || seed/stride%shards != shard {
+							continue
+						}
+						runs.Add(1)
+						if err := c.run(seed, &sets[c.provenance], NoPlantedBug, trace); err != nil && failures.Add(1) <= 40 {
+							t.Errorf("TROUPE_SIM_SEED=%d: %v: %v", seed, c, err)
+						}
 					}
-				}
+				})
 			}
-			t.Logf("%d of %d cases ran, and %d failed", runs, seed+1, failures)
+			workers.Wait()
+			t.Logf("%d cases ran, and %d failed", runs.Load(), failures.Load())
 		})
 	}
 }
