@@ -53,7 +53,7 @@ func TestCompare_TakesOnlyAProofForContainment(t *testing.T) {
 		"it has trimmed the record":          {hashed(alone(9, nil), 0, 4, 0), hashed(alone(5, nil), 1, 2, 0), Incomparable},
 		"its server compares the record":     {comparing(5), hashed(alone(5, nil), 1, 2, 0), Contains},
 		"its server has trimmed the record":  {comparing(6), hashed(alone(5, nil), 1, 2, 0), Incomparable},
-		"it has no hash to compare with":     {comparing(5), Log{LastZxid: 5, Records: Records{Fingerprint: peermsg.LogFingerprint{Zxid: 5}}}.AsStandalone(), Incomparable},
+		"it has no hash to compare with":     {comparing(5), hashed(alone(5, nil), 0, 0, 0), Incomparable},
 		"a clone from before any write":      {imported(7, z(2, 3)), imported(7, z(2, 0)), Contains},
 		"clones of one import":               {imported(7, z(2, 3)), imported(7, z(2, 1)), Incomparable},
 		"two imports":                        {imported(7, z(2, 3)), imported(8, z(2, 0)), Fork},
