@@ -121,8 +121,10 @@ func overlayFlag(t *testing.T, sources map[string]string) string {
 
 // Each file is compiled without the others' patches, so that the packages that it imports come from the build cache.
 func TestPlantedBugs_FitTheSource(t *testing.T) {
+	sources := plantBugs(t) // the short form still checks that each patch finds its place
 	servertest.SkipUnlessLong(t)
-	for path, source := range plantBugs(t) {
+	require.NoError(t, testcache.Disable())
+	for path, source := range sources {
 		overlay := overlayFlag(t, map[string]string{path: source})
 		if out, err := exec.CommandContext(t.Context(), "go", "build", overlay, filepath.Dir(path)).CombinedOutput(); err != nil {
 			t.Errorf("a bug in %s does not compile: %v\n%s", path, err, out)
